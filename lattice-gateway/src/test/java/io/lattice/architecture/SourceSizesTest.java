@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Files and packages stay small enough to be read in one go.
+/// Files and packages stay small enough to be read in one go, and a name finds one of them.
 class SourceSizesTest {
     private static final int FILES_OF_A_PACKAGE = 25;
     private static final int LINES_OF_A_FILE = 500;
@@ -33,6 +33,13 @@ class SourceSizesTest {
     @Test
     void noFileIsTooLong() throws IOException {
         assertThat(sources()).isNotEmpty().allMatch(file -> lines(file) <= LINES_OF_A_FILE);
+    }
+
+    @Test
+    void noNameOfAClassOccursTwice() throws IOException {
+        assertThat(sources().stream().map(file -> file.getFileName().toString()))
+                .filteredOn(name -> !name.equals("package-info.java"))
+                .doesNotHaveDuplicates();
     }
 
     private static List<Path> sources() throws IOException {

@@ -5,7 +5,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.cluster.ServerKind;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.controlplane.ControlPlane;
+import io.lattice.it.manifest.ControlPlane;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

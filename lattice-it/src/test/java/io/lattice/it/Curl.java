@@ -1,7 +1,7 @@
 package io.lattice.it;
 
 import io.lattice.it.cluster.Command;
-import io.lattice.it.cluster.TlsMaterial;
+import io.lattice.it.cluster.TestCertificates;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -15,7 +15,7 @@ public final class Curl {
     /// What curl prints.
     ///
     /// @throws IllegalStateException if it fails
-    public static String run(TlsMaterial tls, String... arguments) {
+    public static String run(TestCertificates tls, String... arguments) {
         Stream<String> command =
                 Stream.of(
                         "curl",

@@ -79,7 +79,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             description = "Whose keys they will be (default: ${DEFAULT-VALUE}).")
     private String tenant = StandaloneManifest.FIRST_TENANT;
 
-    @Mixin private MemberOptions member = new MemberOptions();
+    @Mixin private RestoredMemberOptions member = new RestoredMemberOptions();
 
     @Override
     public Integer call() throws IOException {

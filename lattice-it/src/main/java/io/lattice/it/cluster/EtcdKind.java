@@ -49,7 +49,7 @@ public record EtcdKind(boolean fsync, long quotaBytes) implements ServerKind {
         if (quotaBytes > 0) {
             command.add("--quota-backend-bytes=" + quotaBytes);
         }
-        TlsMaterial tls = layout.tls();
+        TestCertificates tls = layout.tls();
         if (tls != null) {
             command.addAll(
                     List.of(

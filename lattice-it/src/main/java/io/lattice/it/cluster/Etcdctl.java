@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param endpoints separated by commas
 /// @param tls null: plain text
-public record Etcdctl(String endpoints, @Nullable TlsMaterial tls) {
+public record Etcdctl(String endpoints, @Nullable TestCertificates tls) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     /// Pointed at one node of a cluster.

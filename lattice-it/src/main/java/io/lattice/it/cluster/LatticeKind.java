@@ -136,7 +136,7 @@ public record LatticeKind(
     }
 
     private static String security(Layout layout) {
-        TlsMaterial tls = layout.tls();
+        TestCertificates tls = layout.tls();
         if (tls == null) {
             return "insecure = true\n";
         }

@@ -45,7 +45,7 @@ public final class NodeClient implements AutoCloseable {
     /// Connects lazily to `host:port`.
     ///
     /// @param tls null: plain text
-    public static NodeClient connect(String host, int port, @Nullable TlsMaterial tls) {
+    public static NodeClient connect(String host, int port, @Nullable TestCertificates tls) {
         NettyChannelBuilder builder =
                 NettyChannelBuilder.forAddress(host, port)
                         .maxInboundMessageSize(MAX_MESSAGE_BYTES)

@@ -11,7 +11,7 @@ public sealed interface ServerKind
     /// A cluster as its nodes' configuration describes it.
     ///
     /// @param tls null: plain text
-    record Layout(String name, List<NodeSpec> nodes, @Nullable TlsMaterial tls) {
+    record Layout(String name, List<NodeSpec> nodes, @Nullable TestCertificates tls) {
         public Layout {
             nodes = List.copyOf(nodes);
         }

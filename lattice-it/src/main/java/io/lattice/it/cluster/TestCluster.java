@@ -86,10 +86,10 @@ public final class TestCluster implements AutoCloseable {
                             any ? Ports.free() : base + 2,
                             directory.resolve(name)));
         }
-        TlsMaterial tls = null;
+        TestCertificates tls = null;
         if (plan.tls()) {
             tls =
-                    TlsMaterial.create(
+                    TestCertificates.create(
                             directory.resolve("tls"),
                             nodes.stream().map(NodeSpec::host).distinct().toList());
         }
@@ -136,7 +136,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /// Null if the ports speak plain text.
-    public @Nullable TlsMaterial tls() {
+    public @Nullable TestCertificates tls() {
         return layout.tls();
     }
 

@@ -50,7 +50,7 @@ public enum Call {
     }
 
     /// Sends `request`, on a stream as the only one, and completes, never exceptionally, with all that came back.
-    public CompletableFuture<Reply> send(Channel channel, Message request) {
+    public CompletableFuture<StoreReply> send(Channel channel, Message request) {
         Collector collector = new Collector();
         @SuppressWarnings("unchecked") // All our methods take and give protobuf messages.
         MethodDescriptor<Message, Message> typed = (MethodDescriptor<Message, Message>) method;
@@ -63,7 +63,7 @@ public enum Call {
     }
 
     private static final class Collector implements StreamObserver<Message> {
-        private final CompletableFuture<Reply> reply = new CompletableFuture<>();
+        private final CompletableFuture<StoreReply> reply = new CompletableFuture<>();
         private final List<Message> messages = new ArrayList<>();
 
         @Override
@@ -75,12 +75,12 @@ public enum Call {
         public void onError(Throwable error) {
             Status status = Status.fromThrowable(error);
             String text = status.getDescription();
-            reply.complete(new Reply(messages, status.getCode(), text == null ? "" : text));
+            reply.complete(new StoreReply(messages, status.getCode(), text == null ? "" : text));
         }
 
         @Override
         public void onCompleted() {
-            reply.complete(new Reply(messages, Status.Code.OK, ""));
+            reply.complete(new StoreReply(messages, Status.Code.OK, ""));
         }
     }
 }

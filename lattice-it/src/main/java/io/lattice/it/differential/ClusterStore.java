@@ -12,7 +12,7 @@ public record ClusterStore(String name, TestCluster cluster) implements Store {
     }
 
     @Override
-    public CompletableFuture<Reply> send(int member, Call call, Message request) {
+    public CompletableFuture<StoreReply> send(int member, Call call, Message request) {
         return call.send(cluster.client(member).channel(), request);
     }
 

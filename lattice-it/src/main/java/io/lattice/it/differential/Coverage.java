@@ -9,7 +9,7 @@ public final class Coverage {
     private final Map<String, Long> counts = new TreeMap<>();
     private long requests;
 
-    void count(Call call, Reply reply) {
+    void count(Call call, StoreReply reply) {
         requests++;
         String outcome = reply.isOk() ? "OK" : reply.text().replaceAll("\\d+", "N");
         counts.merge(call.title() + ": " + outcome, 1L, Long::sum);

@@ -89,7 +89,7 @@ public final class DifferentialRun {
                                 EPOCH,
                                 failure.steps().size(),
                                 failure.divergence()));
-        Reply answer = failure.divergence().actual();
+        StoreReply answer = failure.divergence().actual();
         if (answer.code() == Status.Code.UNAVAILABLE) {
             return text.append("There was no time, or no leader.").toString();
         }

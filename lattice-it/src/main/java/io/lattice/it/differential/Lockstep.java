@@ -104,7 +104,7 @@ final class Lockstep {
     }
 
     private static Message require(Store store, Call call, Message request) {
-        Reply reply = store.send(0, call, request).join();
+        StoreReply reply = store.send(0, call, request).join();
         if (!reply.isOk()) {
             throw new StoreBrokenException(
                     "%s answered %s to %s".formatted(store.name(), reply, call.title()));
@@ -140,7 +140,7 @@ final class Lockstep {
         int member = step.member() % subject.members();
         if (subject.members() > 1 && isLocal(request)) {
             // A local answer is only comparable once the member has applied what the oracle has.
-            Reply fence =
+            StoreReply fence =
                     subject.send(
                                     member,
                                     Call.RANGE,
@@ -150,9 +150,9 @@ final class Lockstep {
                 throw new StoreBrokenException(subject.name() + " answered " + fence);
             }
         }
-        CompletableFuture<Reply> right = subject.send(member, step.call(), request);
-        Reply expected = oracle.send(0, step.call(), request).join();
-        Reply actual = right.join();
+        CompletableFuture<StoreReply> right = subject.send(member, step.call(), request);
+        StoreReply expected = oracle.send(0, step.call(), request).join();
+        StoreReply actual = right.join();
         if (expected.code() == Status.Code.UNAVAILABLE
                 || expected.code() == Status.Code.DEADLINE_EXCEEDED) {
             throw new StoreBrokenException(
@@ -166,7 +166,7 @@ final class Lockstep {
                 : new Divergence(index, step, request, expected, actual, difference);
     }
 
-    private void note(Message request, Reply reply) {
+    private void note(Message request, StoreReply reply) {
         if (!reply.isOk() || reply.messages().isEmpty()) {
             return;
         }

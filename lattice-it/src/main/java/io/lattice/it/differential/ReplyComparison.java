@@ -38,7 +38,7 @@ final class ReplyComparison {
     private ReplyComparison() {}
 
     /// Null if the replies agree, else the first difference.
-    static @Nullable String difference(Message request, Reply expected, Reply actual) {
+    static @Nullable String difference(Message request, StoreReply expected, StoreReply actual) {
         if (expected.code() != actual.code() || !expected.text().equals(actual.text())) {
             return "status: %s \"%s\" instead of %s \"%s\""
                     .formatted(actual.code(), actual.text(), expected.code(), expected.text());
@@ -208,7 +208,7 @@ final class ReplyComparison {
         };
     }
 
-    private static List<RangeResponse> chunks(Reply reply) {
+    private static List<RangeResponse> chunks(StoreReply reply) {
         List<RangeResponse> chunks = new ArrayList<>();
         for (Message message : reply.messages()) {
             chunks.add(

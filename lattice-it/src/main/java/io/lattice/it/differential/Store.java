@@ -12,5 +12,5 @@ public interface Store {
     int members();
 
     /// Sends a request with plain revisions to one member; never completes exceptionally.
-    CompletableFuture<Reply> send(int member, Call call, Message request);
+    CompletableFuture<StoreReply> send(int member, Call call, Message request);
 }

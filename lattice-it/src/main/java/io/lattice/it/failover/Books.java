@@ -6,18 +6,18 @@ import java.util.List;
 
 /// What one tenant's clients were told in all rounds, held against what the nodes have of that tenant. Owned by one thread.
 final class Books {
-    private final Tenant tenant;
+    private final ClusterTenant tenant;
     private final Replicas replicas;
     private final Ledger ledger;
 
     /// @param cluster ready, and holding nothing of the tenant that its clients have not written
-    Books(TestCluster cluster, Tenant tenant) {
+    Books(TestCluster cluster, ClusterTenant tenant) {
         this.tenant = tenant;
         this.replicas = new Replicas(cluster, tenant);
         this.ledger = new Ledger(replicas.revision());
     }
 
-    Tenant tenant() {
+    ClusterTenant tenant() {
         return tenant;
     }
 

@@ -8,7 +8,7 @@ import io.lattice.it.cluster.NamespaceNetwork;
 import io.lattice.it.cluster.ServerKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.TestNetwork;
-import io.lattice.it.controlplane.ControlPlane;
+import io.lattice.it.manifest.ControlPlane;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -94,7 +94,7 @@ public final class FailoverMain {
             Options options, TestNetwork network, @Nullable DiskFaults diskFaults) {
         ServerKind kind = diskFaults == null ? options.kind() : new LatticeKind("", diskFaults);
         try (TestCluster cluster = TestCluster.start(plan(options, kind, network))) {
-            return play(options, cluster, List.of(Tenant.of(cluster, null)));
+            return play(options, cluster, List.of(ClusterTenant.of(cluster, null)));
         }
     }
 
@@ -112,7 +112,7 @@ public final class FailoverMain {
             ControlPlane manifest = new ControlPlane(controlPlane);
             LatticeKind kind = LatticeKind.placed(manifest.section(), diskFaults);
             try (TestCluster cluster = TestCluster.prepare(plan(options, kind, network))) {
-                List<Tenant> tenants = Groups.put(manifest, cluster, options.groups());
+                List<ClusterTenant> tenants = Groups.put(manifest, cluster, options.groups());
                 cluster.startAll();
                 return play(options, cluster, tenants);
             }
@@ -120,7 +120,7 @@ public final class FailoverMain {
     }
 
     private static FailoverRun.Result play(
-            Options options, TestCluster cluster, List<Tenant> tenants) {
+            Options options, TestCluster cluster, List<ClusterTenant> tenants) {
         return new FailoverRun(cluster, tenants, options.seed(), System.out::println)
                 .run(options.fault(), options.rounds());
     }

@@ -28,7 +28,11 @@ final class FailoverRun {
     /// @param cluster ready, and holding nothing that this run has not written
     /// @param tenants each has clients, and is judged alone
     /// @param progress takes one line for each round
-    FailoverRun(TestCluster cluster, List<Tenant> tenants, long seed, Consumer<String> progress) {
+    FailoverRun(
+            TestCluster cluster,
+            List<ClusterTenant> tenants,
+            long seed,
+            Consumer<String> progress) {
         this.cluster = cluster;
         this.random = new Random(seed);
         this.progress = progress;

@@ -1,8 +1,8 @@
 package io.lattice.it.failover;
 
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
-import io.lattice.it.controlplane.ControlPlane;
+import io.lattice.it.manifest.ControlPlane;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 /// in g2 and so on. The client certificate may use them all.
 final class Groups {
     /// As many as the client certificate has names for.
-    static final int MOST = TlsMaterial.TENANTS;
+    static final int MOST = TestCertificates.TENANTS;
 
     private Groups() {}
 
@@ -20,14 +20,14 @@ final class Groups {
     /// @param cluster to be started with it, so far only prepared
     /// @param count 1 to [#MOST]
     /// @return the tenants, that of g1 first
-    static List<Tenant> put(ControlPlane controlPlane, TestCluster cluster, int count) {
+    static List<ClusterTenant> put(ControlPlane controlPlane, TestCluster cluster, int count) {
         int[] nodes = IntStream.range(0, cluster.size()).toArray();
-        List<Tenant> tenants = new ArrayList<>();
+        List<ClusterTenant> tenants = new ArrayList<>();
         for (int number = 1; number <= count; number++) {
             String group = "g" + number;
-            Tenant tenant = Tenant.of(cluster, number == 1 ? null : "t" + number);
+            ClusterTenant tenant = ClusterTenant.of(cluster, number == 1 ? null : "t" + number);
             controlPlane.putGroup(group, cluster, nodes);
-            controlPlane.putTenant(tenant.title(), group, TlsMaterial.clientIdentity(number));
+            controlPlane.putTenant(tenant.title(), group, TestCertificates.clientIdentity(number));
             tenants.add(tenant);
         }
         return tenants;

@@ -9,7 +9,7 @@ import java.util.Map;
 /// What the clients of one round saw. Thread safe.
 final class History {
     private final List<Write> writes = new ArrayList<>();
-    private final List<Read> reads = new ArrayList<>();
+    private final List<RegisterRead> reads = new ArrayList<>();
     private final Map<String, Long> acknowledgedByNode = new HashMap<>();
     private long acknowledged;
     private long failedReads;
@@ -24,7 +24,7 @@ final class History {
         }
     }
 
-    synchronized void add(Read read) {
+    synchronized void add(RegisterRead read) {
         reads.add(read);
     }
 
@@ -36,7 +36,7 @@ final class History {
         return List.copyOf(writes);
     }
 
-    synchronized List<Read> reads() {
+    synchronized List<RegisterRead> reads() {
         return List.copyOf(reads);
     }
 

@@ -118,7 +118,7 @@ final class JetcdClient implements PutClient {
     /// Reads linearizably.
     ///
     /// @return null if there was no answer
-    @Nullable Read get(String key, String name) {
+    @Nullable RegisterRead get(String key, String name) {
         if (broken.getAndSet(false)) {
             close();
         }
@@ -131,7 +131,7 @@ final class JetcdClient implements PutClient {
             long number = kvs.isEmpty() ? 0 : Long.parseLong(kvs.get(0).getValue().toString());
             long modRevision = kvs.isEmpty() ? 0 : kvs.get(0).getModRevision();
             long revision = response.getHeader().getRevision();
-            return new Read(key, number, modRevision, revision, name, start, end);
+            return new RegisterRead(key, number, modRevision, revision, name, start, end);
         } catch (ExecutionException e) {
             noteError(describe(e));
             return null;

@@ -23,7 +23,7 @@ final class RealTime {
     }
 
     /// Something that ended, and what it proved.
-    private record Known(long end, @Nullable Write write, @Nullable Read read) {
+    private record Known(long end, @Nullable Write write, @Nullable RegisterRead read) {
         long revision() {
             if (write != null) {
                 return write.revision();
@@ -44,7 +44,7 @@ final class RealTime {
         private final PriorityQueue<Known> pending =
                 new PriorityQueue<>(Comparator.comparingLong(Known::end));
         private final Map<String, Write> newest = new HashMap<>();
-        private final Map<String, Read> newestRead = new HashMap<>();
+        private final Map<String, RegisterRead> newestRead = new HashMap<>();
         private @Nullable Known highestWrite;
         private @Nullable Known highest;
 
@@ -53,7 +53,7 @@ final class RealTime {
             this.report = report;
         }
 
-        private record Begun(long start, @Nullable Write write, @Nullable Read read) {}
+        private record Begun(long start, @Nullable Write write, @Nullable RegisterRead read) {}
 
         void run() {
             List<Begun> operations = new ArrayList<>();
@@ -62,7 +62,7 @@ final class RealTime {
                     operations.add(new Begun(write.start(), write, null));
                 }
             }
-            for (Read read : history.reads()) {
+            for (RegisterRead read : history.reads()) {
                 operations.add(new Begun(read.start(), null, read));
             }
             operations.sort(Comparator.comparingLong(Begun::start));
@@ -85,7 +85,7 @@ final class RealTime {
                     highest = known;
                 }
                 Write write = known.write();
-                Read read = known.read();
+                RegisterRead read = known.read();
                 if (write != null) {
                     if (highestWrite == null || known.revision() > highestWrite.revision()) {
                         highestWrite = known;
@@ -113,12 +113,12 @@ final class RealTime {
             }
         }
 
-        private void check(Read read) {
+        private void check(RegisterRead read) {
             Write write = newest.get(read.key());
             if (write != null && read.number() < write.number()) {
                 stale("a read misses a write acknowledged before it began", write, read);
             }
-            Read earlier = newestRead.get(read.key());
+            RegisterRead earlier = newestRead.get(read.key());
             if (earlier != null && read.number() < earlier.number()) {
                 stale("a read is older than one answered before it began", earlier, read);
             }
@@ -127,7 +127,7 @@ final class RealTime {
             }
         }
 
-        private void stale(String what, Object before, Read read) {
+        private void stale(String what, Object before, RegisterRead read) {
             report.accept(
                     new Violation(
                             Violation.Kind.STALE,

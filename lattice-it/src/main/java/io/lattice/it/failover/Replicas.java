@@ -22,9 +22,9 @@ final class Replicas {
     private static final Duration READY_LIMIT = Duration.ofSeconds(60);
 
     private final TestCluster cluster;
-    private final Tenant tenant;
+    private final ClusterTenant tenant;
 
-    Replicas(TestCluster cluster, Tenant tenant) {
+    Replicas(TestCluster cluster, ClusterTenant tenant) {
         this.cluster = cluster;
         this.tenant = tenant;
     }

@@ -1,7 +1,7 @@
 package io.lattice.it.failover;
 
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
 /// @param tls null: plain text
 /// @param tenant what they name with each call; null: none
 record Target(
-        String name, String host, int port, @Nullable TlsMaterial tls, @Nullable String tenant) {
+        String name,
+        String host,
+        int port,
+        @Nullable TestCertificates tls,
+        @Nullable String tenant) {
     private static final int CONNECT_LIMIT_MS = 500;
 
     static Target of(TestCluster cluster, int index, @Nullable String tenant) {

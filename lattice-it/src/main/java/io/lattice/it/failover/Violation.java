@@ -23,7 +23,7 @@ record Violation(Kind kind, String what, List<String> evidence) {
     }
 
     /// The same, saying whose store shows it.
-    Violation of(Tenant tenant) {
+    Violation of(ClusterTenant tenant) {
         return new Violation(kind, "tenant %s: %s".formatted(tenant.title(), what), evidence);
     }
 

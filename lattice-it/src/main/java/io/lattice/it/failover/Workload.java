@@ -198,7 +198,7 @@ final class Workload implements AutoCloseable {
                     try (JetcdClient client = new JetcdClient(target)) {
                         for (int i = number; !stopping; i++) {
                             String key = register(targets.get(i % targets.size()));
-                            Read read = client.get(key, title);
+                            RegisterRead read = client.get(key, title);
                             if (read != null) {
                                 history.add(read);
                                 keep(shared(READ_PACE));

@@ -11,8 +11,8 @@ import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.ServerProcess;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
@@ -101,7 +101,7 @@ class MigrateTest {
     }
 
     private static List<String> command(TestCluster old, TestCluster fresh) {
-        TlsMaterial tls = Objects.requireNonNull(old.tls());
+        TestCertificates tls = Objects.requireNonNull(old.tls());
         List<String> command = new ArrayList<>(Tools.lattice());
         command.addAll(
                 List.of(

@@ -27,6 +27,7 @@ import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.ServerKind;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
@@ -415,13 +416,12 @@ class AgentTest {
     void speaksMutualTls() throws Exception {
         TestCluster cp = CLUSTERS.secure("secure", kind("etcd"), 1);
         put(cp, "groups/g1", GROUP, "tenants/a", tenant(1, 1));
-        io.lattice.it.cluster.TlsMaterial files = Objects.requireNonNull(cp.tls());
+        TestCertificates files = Objects.requireNonNull(cp.tls());
         List<URI> endpoint = List.of(URI.create(cp.clientUrl(0)));
         try (CpAgent agent = follow(CALM, client(endpoint, tls(files.ca(), files)))) {
             await(agent, 1);
         }
-        io.lattice.it.cluster.TlsMaterial foreign =
-                io.lattice.it.cluster.TlsMaterial.create(directory.resolve("foreign"), List.of());
+        TestCertificates foreign = TestCertificates.create(directory.resolve("foreign"), List.of());
 
         try (ControlPlaneClient client = client(endpoint, tls(files.ca(), foreign))) {
             assertThatThrownBy(client::read).isInstanceOf(ControlPlaneException.class);
@@ -433,8 +433,7 @@ class AgentTest {
         }
     }
 
-    private static ClientTls tls(Path ca, io.lattice.it.cluster.TlsMaterial client)
-            throws IOException {
+    private static ClientTls tls(Path ca, TestCertificates client) throws IOException {
         SwappableTls tls =
                 new SwappableTls(
                         TlsMaterial.load(

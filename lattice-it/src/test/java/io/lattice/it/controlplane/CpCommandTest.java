@@ -6,8 +6,8 @@ import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -157,7 +157,7 @@ class CpCommandTest {
     }
 
     private static List<String> connected(TestCluster cp, String command) {
-        TlsMaterial tls = Objects.requireNonNull(cp.tls());
+        TestCertificates tls = Objects.requireNonNull(cp.tls());
         return List.of(
                 command,
                 "--endpoints=" + cp.clientUrl(0),

@@ -14,6 +14,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TenantChannels;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.manifest.ControlPlane;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;

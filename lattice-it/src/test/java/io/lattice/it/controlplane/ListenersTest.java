@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.manifest.ControlPlane;
 import io.lattice.it.watch.WatchRecorder;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;

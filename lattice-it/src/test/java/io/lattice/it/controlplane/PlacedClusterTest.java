@@ -21,6 +21,7 @@ import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.manifest.ControlPlane;
 import io.lattice.proto.etcdserverpb.Compare;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;

@@ -49,7 +49,7 @@ record BrokenStore(Store store, Fault fault) implements Store {
     }
 
     @Override
-    public CompletableFuture<Reply> send(int member, Call call, Message request) {
+    public CompletableFuture<StoreReply> send(int member, Call call, Message request) {
         if (fault == Fault.PUT_ACKNOWLEDGED_AND_LOST
                 && request instanceof PutRequest put
                 && put.getPrevKv()) {
@@ -105,13 +105,14 @@ record BrokenStore(Store store, Fault fault) implements Store {
         return swapped.build();
     }
 
-    private Reply wrong(Message request, Reply reply) {
+    private StoreReply wrong(Message request, StoreReply reply) {
         if (!reply.isOk()) {
             return switch (fault) {
-                case ERROR_TEXT_DIFFERS -> new Reply(List.of(), reply.code(), reply.text() + ".");
+                case ERROR_TEXT_DIFFERS ->
+                        new StoreReply(List.of(), reply.code(), reply.text() + ".");
                 case ERROR_CODE_DIFFERS ->
                         reply.code() == Status.Code.OUT_OF_RANGE
-                                ? new Reply(List.of(), Status.Code.NOT_FOUND, reply.text())
+                                ? new StoreReply(List.of(), Status.Code.NOT_FOUND, reply.text())
                                 : reply;
                 default -> reply;
             };
@@ -120,7 +121,7 @@ record BrokenStore(Store store, Fault fault) implements Store {
         for (Message message : reply.messages()) {
             messages.add(wrongMessage(request, message));
         }
-        return new Reply(messages, reply.code(), reply.text());
+        return new StoreReply(messages, reply.code(), reply.text());
     }
 
     private Message wrongMessage(Message request, Message message) {

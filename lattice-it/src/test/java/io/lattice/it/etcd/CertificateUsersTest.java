@@ -9,7 +9,7 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.ServerProcess;
-import io.lattice.it.cluster.TlsMaterial;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.Tools;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,8 +25,8 @@ class CertificateUsersTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    private final TlsMaterial tls =
-            TlsMaterial.create(CLUSTERS.directory("tls"), List.of("127.0.0.1"));
+    private final TestCertificates tls =
+            TestCertificates.create(CLUSTERS.directory("tls"), List.of("127.0.0.1"));
 
     @Test
     void certificatesAreNoUsersUnlessThatIsWanted() {

@@ -9,8 +9,8 @@ import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.cluster.ServerProcess;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,7 +69,8 @@ class EtcdProgramTest {
     /// Started three times: with options, with variables, and with files.
     @Test
     void membersOfAClusterAreStartedTheSameWay() throws IOException {
-        TlsMaterial tls = TlsMaterial.create(directory.resolve("tls"), List.of("127.0.0.1"));
+        TestCertificates tls =
+                TestCertificates.create(directory.resolve("tls"), List.of("127.0.0.1"));
         issueCaller(tls);
         Files.writeString(tls.folder().resolve("secret"), "of this test");
         List<Integer> ports =
@@ -82,7 +83,7 @@ class EtcdProgramTest {
     }
 
     /// What members show each other is for clients only, and what their ports show is another certificate.
-    private static void issueCaller(TlsMaterial tls) throws IOException {
+    private static void issueCaller(TestCertificates tls) throws IOException {
         Files.writeString(
                 tls.folder().resolve("caller.ext"),
                 "extendedKeyUsage=clientAuth\nsubjectAltName=IP:127.0.0.1\n");
@@ -274,7 +275,7 @@ class EtcdProgramTest {
 
     /// Starts a cluster in each way, always on the same data, and tells what etcdctl and curl see of it.
     private List<String> cluster(
-            List<String> program, String name, List<Integer> ports, TlsMaterial tls)
+            List<String> program, String name, List<Integer> ports, TestCertificates tls)
             throws IOException {
         List<String> seen = new ArrayList<>();
         for (Way way : Way.values()) {
@@ -325,7 +326,7 @@ class EtcdProgramTest {
                 .toList();
     }
 
-    private List<String> answers(String name, List<Integer> ports, TlsMaterial tls) {
+    private List<String> answers(String name, List<Integer> ports, TestCertificates tls) {
         List<String> seen = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
             for (String url : clients(i, ports)) {
@@ -367,7 +368,7 @@ class EtcdProgramTest {
     }
 
     private Map<String, String> options(
-            int index, String name, List<Integer> ports, TlsMaterial tls) {
+            int index, String name, List<Integer> ports, TestCertificates tls) {
         String client = String.join(",", clients(index, ports));
         String peer = "https://127.0.0.1:" + ports.get(PORTS * index + 2);
         Map<String, String> options = new LinkedHashMap<>();
@@ -447,12 +448,12 @@ class EtcdProgramTest {
         return process;
     }
 
-    private static String curl(String url, TlsMaterial tls) {
+    private static String curl(String url, TestCertificates tls) {
         return Curl.run(tls, "--fail", url);
     }
 
     /// Where etcd serves metrics only, it wants a certificate for the address that the caller has.
-    private static String scrape(String url, TlsMaterial tls) {
+    private static String scrape(String url, TestCertificates tls) {
         return Curl.run(
                 tls,
                 "--cert",

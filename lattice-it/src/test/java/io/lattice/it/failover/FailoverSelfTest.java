@@ -38,18 +38,19 @@ class FailoverSelfTest {
     }
 
     /// The tenant with clients that go to proxies.
-    private Tenant behind(Lie lie, TestCluster cluster, @Nullable String name) throws IOException {
-        Tenant tenant = Tenant.of(cluster, name);
+    private ClusterTenant behind(Lie lie, TestCluster cluster, @Nullable String name)
+            throws IOException {
+        ClusterTenant tenant = ClusterTenant.of(cluster, name);
         List<Target> targets = new ArrayList<>();
         for (int i = 0; i < cluster.size(); i++) {
             LyingProxy proxy = LyingProxy.start(tenant.client(cluster, i), lie);
             proxies.add(proxy);
             targets.add(proxy.target(cluster.node(i).name()));
         }
-        return new Tenant(name, targets);
+        return new ClusterTenant(name, targets);
     }
 
-    private static FailoverRun.Result run(TestCluster cluster, List<Tenant> tenants) {
+    private static FailoverRun.Result run(TestCluster cluster, List<ClusterTenant> tenants) {
         return new FailoverRun(cluster, tenants, 1, System.out::println)
                 .run(Fault.KILL_FOLLOWER, 1);
     }
@@ -91,7 +92,7 @@ class FailoverSelfTest {
                 run(
                         cluster,
                         List.of(
-                                Tenant.of(cluster, null),
+                                ClusterTenant.of(cluster, null),
                                 behind(Lie.WRITES_TWICE, cluster, OTHER)));
 
         assertThat(result.doubled()).isPositive();

@@ -9,7 +9,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NamespaceNetwork;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.TestNetwork;
-import io.lattice.it.controlplane.ControlPlane;
+import io.lattice.it.manifest.ControlPlane;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,7 +49,7 @@ class FailoverTest {
                                 true,
                                 0,
                                 NamespaceNetwork.create(namespaces, 3)));
-        return run(cluster, List.of(Tenant.of(cluster, null)));
+        return run(cluster, List.of(ClusterTenant.of(cluster, null)));
     }
 
     /// After a round that broke off, each fault has a cluster of its own.
@@ -86,12 +86,12 @@ class FailoverTest {
                                 true,
                                 0,
                                 network));
-        List<Tenant> tenants = Groups.put(manifest, cluster, GROUPS);
+        List<ClusterTenant> tenants = Groups.put(manifest, cluster, GROUPS);
         cluster.startAll();
         play(run(cluster, tenants), Fault.PARTITION_LEADER);
     }
 
-    private static FailoverRun run(TestCluster cluster, List<Tenant> tenants) {
+    private static FailoverRun run(TestCluster cluster, List<ClusterTenant> tenants) {
         long seed = ThreadLocalRandom.current().nextLong(1L << 32);
         System.out.printf("seed %d%n", seed);
         return new FailoverRun(cluster, tenants, seed, System.out::println);

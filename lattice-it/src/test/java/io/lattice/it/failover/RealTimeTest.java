@@ -16,7 +16,7 @@ class RealTimeTest {
     }
 
     private void read(long number, long revision, long start, long end) {
-        history.add(new Read("r", number, revision, revision, "r", start, end));
+        history.add(new RegisterRead("r", number, revision, revision, "r", start, end));
     }
 
     @Test
@@ -36,7 +36,7 @@ class RealTimeTest {
     void aReadThatMissesAnAcknowledgedWriteIsStale() {
         write(1, 0, 10, 2);
         write(2, 20, 30, 3);
-        history.add(new Read("r", 1, 2, 3, "r", 31, 40));
+        history.add(new RegisterRead("r", 1, 2, 3, "r", 31, 40));
 
         assertThat(RealTime.violations(history))
                 .extracting(Violation::kind)
@@ -46,7 +46,7 @@ class RealTimeTest {
     @Test
     void aReadOlderThanAnEarlierReadIsStaleThoughNothingWasAcknowledged() {
         read(2, 5, 0, 10);
-        history.add(new Read("r", 1, 5, 5, "r", 11, 20));
+        history.add(new RegisterRead("r", 1, 5, 5, "r", 11, 20));
 
         assertThat(RealTime.violations(history))
                 .extracting(Violation::kind)

@@ -9,7 +9,7 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.ServerProcess;
-import io.lattice.it.cluster.TlsMaterial;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,7 +116,8 @@ class GuideCommandsTest {
         String before = served(port);
         AtomicBoolean done = new AtomicBoolean();
         AtomicInteger answered = new AtomicInteger();
-        try (NodeClient lasting = NodeClient.connect("localhost", port, new TlsMaterial(tls))) {
+        try (NodeClient lasting =
+                NodeClient.connect("localhost", port, new TestCertificates(tls))) {
             CompletableFuture<Void> load =
                     CompletableFuture.runAsync(() -> {
                         while (!done.get()) {

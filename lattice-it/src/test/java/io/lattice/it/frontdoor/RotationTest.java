@@ -9,8 +9,8 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.NodeSpec;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import java.io.IOException;
@@ -46,9 +46,10 @@ class RotationTest {
     @Test
     void nodesMoveToAnotherAuthorityUnderLoad() throws IOException {
         TestCluster cluster = CLUSTERS.secure("rotating", new LatticeKind(), 3);
-        TlsMaterial used = Objects.requireNonNull(cluster.tls());
-        TlsMaterial old = copy(used, CLUSTERS.directory("old"));
-        TlsMaterial next = TlsMaterial.create(CLUSTERS.directory("next"), List.of("127.0.0.1"));
+        TestCertificates used = Objects.requireNonNull(cluster.tls());
+        TestCertificates old = copy(used, CLUSTERS.directory("old"));
+        TestCertificates next =
+                TestCertificates.create(CLUSTERS.directory("next"), List.of("127.0.0.1"));
         Path both = CLUSTERS.directory("both.crt");
         Files.writeString(both, Files.readString(old.ca()) + Files.readString(next.ca()));
         String before = served(cluster.node(0).raftPort(), old, old);
@@ -94,7 +95,7 @@ class RotationTest {
     }
 
     /// The restarted node trusts nothing but the new authority: the others reach it only with their new certificates.
-    private static void connectsAnew(TestCluster cluster, int follower, TlsMaterial next) {
+    private static void connectsAnew(TestCluster cluster, int follower, TestCertificates next) {
         cluster.kill(follower);
         cluster.startNode(follower);
         NodeSpec node = cluster.node(follower);
@@ -141,7 +142,11 @@ class RotationTest {
     }
 
     private static void halfARotationIsReported(
-            TestCluster cluster, TlsMaterial old, TlsMaterial next, TlsMaterial used, String before)
+            TestCluster cluster,
+            TestCertificates old,
+            TestCertificates next,
+            TestCertificates used,
+            String before)
             throws IOException {
         rename(next.serverCertificate(), used.serverCertificate());
         Await.until(
@@ -160,7 +165,7 @@ class RotationTest {
         }
     }
 
-    private static boolean allServe(TestCluster cluster, TlsMaterial next) {
+    private static boolean allServe(TestCluster cluster, TestCertificates next) {
         return IntStream.range(0, cluster.size())
                 .mapToObj(cluster::node)
                 .allMatch(node ->
@@ -168,7 +173,7 @@ class RotationTest {
     }
 
     /// The fingerprint of the certificate that a port shows.
-    private static String served(int port, TlsMaterial shown, TlsMaterial trusted) {
+    private static String served(int port, TestCertificates shown, TestCertificates trusted) {
         return bash(connect(port, shown, trusted, "")
                         + " | openssl x509 -noout -fingerprint -sha256")
                 .orThrow()
@@ -177,24 +182,24 @@ class RotationTest {
 
     /// Whether the port takes these certificates and shows one of the same authority. TLS 1.2, where the client's
     /// certificate has been checked when the handshake is done.
-    private static boolean accepts(int port, TlsMaterial material, String options) {
+    private static boolean accepts(int port, TestCertificates material, String options) {
         return bash(connect(port, material, material, options)).exit() == 0;
     }
 
     /// Remembers a handshake, as clients do to leave out the certificates the next time.
-    private static Path keepSession(int port, TlsMaterial material) {
+    private static Path keepSession(int port, TestCertificates material) {
         Path file = CLUSTERS.directory(port + ".session");
         bash(connect(port, material, material, "-sess_out " + file)).orThrow();
         assertThat(file).isNotEmptyFile();
         return file;
     }
 
-    private static boolean resumes(int port, TlsMaterial material, Path session) {
+    private static boolean resumes(int port, TestCertificates material, Path session) {
         return accepts(port, material, "-sess_in " + session);
     }
 
     private static String connect(
-            int port, TlsMaterial shown, TlsMaterial trusted, String options) {
+            int port, TestCertificates shown, TestCertificates trusted, String options) {
         return ("openssl s_client -connect 127.0.0.1:%d -tls1_2 -alpn h2 -verify_return_error"
                         + " -CAfile %s -cert %s -key %s %s </dev/null 2>/dev/null")
                 .formatted(
@@ -205,9 +210,10 @@ class RotationTest {
         return Command.run(COMMAND_LIMIT, List.of("bash", "-o", "pipefail", "-c", script));
     }
 
-    private static TlsMaterial copy(TlsMaterial material, Path folder) throws IOException {
+    private static TestCertificates copy(TestCertificates material, Path folder)
+            throws IOException {
         Files.createDirectories(folder);
-        TlsMaterial copied = new TlsMaterial(folder);
+        TestCertificates copied = new TestCertificates(folder);
         Files.copy(material.ca(), copied.ca());
         Files.copy(material.clientCertificate(), copied.clientCertificate());
         Files.copy(material.clientKey(), copied.clientKey());

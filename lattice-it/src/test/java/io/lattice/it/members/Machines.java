@@ -9,7 +9,7 @@ import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.ServerKind;
 import io.lattice.it.cluster.ServerProcess;
-import io.lattice.it.cluster.TlsMaterial;
+import io.lattice.it.cluster.TestCertificates;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,13 +30,13 @@ final class Machines implements AutoCloseable {
     static final Duration LIMIT = Duration.ofMinutes(3);
 
     private final ServerKind kind;
-    private final @Nullable TlsMaterial tls;
+    private final @Nullable TestCertificates tls;
     private final List<NodeSpec> nodes;
     private final Map<Integer, ServerProcess> processes = new HashMap<>();
     private final Map<Integer, NodeClient> clients = new HashMap<>();
 
     /// @param tls null: plain text
-    Machines(ServerKind kind, int count, Path directory, @Nullable TlsMaterial tls) {
+    Machines(ServerKind kind, int count, Path directory, @Nullable TestCertificates tls) {
         this.kind = kind;
         this.tls = tls;
         this.nodes =
@@ -158,7 +158,7 @@ final class Machines implements AutoCloseable {
                 .stream().map(process -> process.logTail(60)).toList().toString();
     }
 
-    static Machines etcd(Path directory, @Nullable TlsMaterial tls) {
+    static Machines etcd(Path directory, @Nullable TestCertificates tls) {
         return new Machines(new EtcdKind(false), 1, directory, tls);
     }
 

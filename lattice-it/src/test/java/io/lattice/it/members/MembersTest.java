@@ -8,7 +8,7 @@ import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
-import io.lattice.it.cluster.TlsMaterial;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.proto.etcdserverpb.Member;
 import io.lattice.proto.etcdserverpb.MemberAddRequest;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
@@ -37,7 +37,8 @@ class MembersTest {
 
     private static final String UNHEALTHY = "etcdserver: unhealthy cluster";
 
-    private final TlsMaterial tls = TlsMaterial.create(CLUSTERS.directory("tls"), List.of());
+    private final TestCertificates tls =
+            TestCertificates.create(CLUSTERS.directory("tls"), List.of());
 
     /// A change of members may wait for two elections on a busy machine.
     private final Machines lattice =

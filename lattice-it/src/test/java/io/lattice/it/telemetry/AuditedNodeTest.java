@@ -9,8 +9,8 @@ import io.lattice.it.Curl;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -89,7 +89,7 @@ class AuditedNodeTest {
                 cluster.clientUrl(0) + "/v3/kv/put");
     }
 
-    private static TlsMaterial tls(TestCluster cluster) {
+    private static TestCertificates tls(TestCluster cluster) {
         return Objects.requireNonNull(cluster.tls());
     }
 

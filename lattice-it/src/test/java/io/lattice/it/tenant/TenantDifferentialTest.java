@@ -15,9 +15,9 @@ import io.lattice.it.differential.Coverage;
 import io.lattice.it.differential.DifferentialRun;
 import io.lattice.it.differential.LeaseRequests;
 import io.lattice.it.differential.RandomRequests;
-import io.lattice.it.differential.Reply;
 import io.lattice.it.differential.SequenceSource;
 import io.lattice.it.differential.Store;
+import io.lattice.it.differential.StoreReply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Test;
@@ -37,7 +37,7 @@ class TenantDifferentialTest {
         }
 
         @Override
-        public CompletableFuture<Reply> send(int member, Call call, Message request) {
+        public CompletableFuture<StoreReply> send(int member, Call call, Message request) {
             return call.send(TenantChannels.of(cluster, member, tenant), request);
         }
 

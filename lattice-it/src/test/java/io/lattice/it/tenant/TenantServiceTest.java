@@ -15,8 +15,8 @@ import io.grpc.protobuf.StatusProto;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TenantChannels;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.TlsMaterial;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
@@ -56,7 +56,7 @@ class TenantServiceTest {
             """;
 
     private static TestCluster cluster;
-    private static TlsMaterial tls;
+    private static TestCertificates tls;
 
     private final List<ManagedChannel> channels = new ArrayList<>();
 

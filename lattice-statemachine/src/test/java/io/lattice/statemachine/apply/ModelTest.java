@@ -45,7 +45,7 @@ final class ModelTest {
     @MethodSource("seeds")
     void storeAnswersLikeTheReference(long seed) throws IOException {
         Random random = new Random(seed);
-        RandomRequests requests = new RandomRequests(random);
+        ModelRequests requests = new ModelRequests(random);
         model.put(1, new ReferenceKeyspace());
         model.put(2, new ReferenceKeyspace());
 
@@ -68,7 +68,7 @@ final class ModelTest {
                 random.nextBoolean() ? 1 << 20 : 300 + random.nextInt(500));
     }
 
-    private void applyRandomEntry(StoreDriver driver, Random random, RandomRequests requests) {
+    private void applyRandomEntry(StoreDriver driver, Random random, ModelRequests requests) {
         List<Command> commands = new ArrayList<>();
         List<Object> expected = new ArrayList<>();
         for (int i = random.nextInt(random.nextInt(8) + 1); i >= 0; i--) {
@@ -97,7 +97,7 @@ final class ModelTest {
     }
 
     private void checkReads(
-            StoreDriver driver, Random random, RandomRequests requests, int keyspace) {
+            StoreDriver driver, Random random, ModelRequests requests, int keyspace) {
         ReferenceKeyspace reference = reference(keyspace);
         for (int i = 0; i < 4; i++) {
             RangeRequest range = requests.range(reference.revision());

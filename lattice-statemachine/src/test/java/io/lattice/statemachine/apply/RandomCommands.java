@@ -28,7 +28,7 @@ public final class RandomCommands {
     private static final int NODES = 4;
 
     private final Random random;
-    private final RandomRequests requests;
+    private final ModelRequests requests;
     private final RandomUsers users;
     private final boolean compactions;
 
@@ -36,7 +36,7 @@ public final class RandomCommands {
     /// @param compactions whether histories are compacted
     public RandomCommands(Random random, boolean compactions) {
         this.random = random;
-        this.requests = new RandomRequests(random);
+        this.requests = new ModelRequests(random);
         this.users = new RandomUsers(random);
         this.compactions = compactions;
     }

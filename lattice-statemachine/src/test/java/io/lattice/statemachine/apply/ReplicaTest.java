@@ -67,7 +67,7 @@ final class ReplicaTest {
 
     private static List<Command> randomCommands(long seed) {
         Random random = new Random(seed);
-        RandomRequests requests = new RandomRequests(random);
+        ModelRequests requests = new ModelRequests(random);
         List<Command> commands = new ArrayList<>();
         for (int i = 0; i < COMMANDS; i++) {
             commands.add(requests.command(1 + random.nextInt(2), 1 + i / 4));

@@ -14,7 +14,7 @@ import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.statemachine.apply.LogPosition;
-import io.lattice.statemachine.apply.RandomRequests;
+import io.lattice.statemachine.apply.ModelRequests;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.bbolt.BoltException;
@@ -131,7 +131,7 @@ class KeyspaceBackupTest {
     @MethodSource("seeds")
     void aRestoredKeyspaceIsTheSameAndGoesOnTheSame(long seed) throws IOException {
         Random random = new Random(seed);
-        RandomRequests requests = new RandomRequests(random);
+        ModelRequests requests = new ModelRequests(random);
         SweepLimits limits = new SweepLimits(1 + random.nextInt(6), 1 + random.nextInt(3), 1 << 20);
         try (StoreDriver driver = StoreDriver.create(root.resolve("original"), limits)) {
             for (int step = 0; step < STEPS; step++) {
@@ -165,7 +165,7 @@ class KeyspaceBackupTest {
         }
     }
 
-    private static Command next(StateStore store, RandomRequests requests, Random random) {
+    private static Command next(StateStore store, ModelRequests requests, Random random) {
         try (ReadView view = store.view()) {
             return random.nextInt(4) == 0
                     ? lease(random)

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Message;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.RangeRequest.SortOrder;
-import io.lattice.statemachine.apply.RandomRequests;
+import io.lattice.statemachine.apply.ModelRequests;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.txn.Outcome;
@@ -50,7 +50,7 @@ final class AppliedAnswerTest {
     @MethodSource("seeds")
     void anAnswerThatIsMadeLaterIsTheSame(long seed) {
         Random random = new Random(seed);
-        RandomRequests requests = new RandomRequests(random);
+        ModelRequests requests = new ModelRequests(random);
         SweepLimits limits = new SweepLimits(1 + random.nextInt(6), 1 + random.nextInt(3), 1 << 20);
         List<Write> writes = new ArrayList<>();
         try (StoreDriver driver = StoreDriver.create(root.resolve("store"), limits)) {

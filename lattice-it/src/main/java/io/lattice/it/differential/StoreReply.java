@@ -9,16 +9,16 @@ import java.util.stream.Collectors;
 ///
 /// @param messages one for a unary call that succeeded, any number for a stream
 /// @param text the status message; empty if there is none
-public record Reply(List<Message> messages, Status.Code code, String text) {
+public record StoreReply(List<Message> messages, Status.Code code, String text) {
     private static final int SHOWN_CHARACTERS = 2_000;
 
-    public Reply {
+    public StoreReply {
         messages = List.copyOf(messages);
     }
 
     /// A reply that succeeded with one message.
-    public static Reply of(Message message) {
-        return new Reply(List.of(message), Status.Code.OK, "");
+    public static StoreReply of(Message message) {
+        return new StoreReply(List.of(message), Status.Code.OK, "");
     }
 
     public boolean isOk() {

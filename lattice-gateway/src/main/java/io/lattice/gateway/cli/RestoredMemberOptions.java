@@ -16,7 +16,7 @@ import picocli.CommandLine.ParameterException;
 
 /// What etcd's `snapshot restore` is told of the new cluster. As etcd, `bin/etcd` begins with that whatever its own options say;
 /// `lattice start` has it from its configuration.
-final class MemberOptions {
+final class RestoredMemberOptions {
     private static final String IN_CONFIGURATION = " (for bin/etcd; lattice start has ";
 
     @Option(

@@ -1,4 +1,4 @@
-package io.lattice.it.controlplane;
+package io.lattice.it.manifest;
 
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.NodeSpec;

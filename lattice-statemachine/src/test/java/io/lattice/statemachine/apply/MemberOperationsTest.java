@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class MembersTest {
+final class MemberOperationsTest {
     private static final ClusterMember FIRST = member(1, "n1", false);
 
     @TempDir Path root;

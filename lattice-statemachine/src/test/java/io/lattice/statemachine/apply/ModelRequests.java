@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Random;
 
 /// Random but mostly sensible requests over a handful of awkward keys: prefixes of each other, zero bytes, high bytes.
-public final class RandomRequests {
+public final class ModelRequests {
     private static final List<ByteString> KEYS =
             List.of(
                     bytes('a'),
@@ -41,7 +41,7 @@ public final class RandomRequests {
     private final Random random;
 
     /// @param random decides everything
-    public RandomRequests(Random random) {
+    public ModelRequests(Random random) {
         this.random = random;
     }
 

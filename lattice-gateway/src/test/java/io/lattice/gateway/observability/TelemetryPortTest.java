@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class TelemetryTest {
+class TelemetryPortTest {
     private final List<String> ended = new ArrayList<>();
     private final CallMetrics calls =
             new CallMetrics(

@@ -13,7 +13,7 @@ import javax.net.ssl.SSLException;
 
 /// A certificate authority with one server and one client certificate, in a folder of its own: ca.crt,
 /// server.crt, server.key, client.crt, client.key.
-public record TlsMaterial(Path folder) {
+public record TestCertificates(Path folder) {
     /// How many tenants of one manifest the client certificate can be let use.
     public static final int TENANTS = 8;
 
@@ -24,10 +24,10 @@ public record TlsMaterial(Path folder) {
     ///
     /// @param addresses the IP addresses that the server certificate is for, besides localhost and names
     ///     below lattice.test
-    public static TlsMaterial create(Path folder, List<String> addresses) {
+    public static TestCertificates create(Path folder, List<String> addresses) {
         try {
             Files.createDirectories(folder);
-            TlsMaterial made = new TlsMaterial(folder);
+            TestCertificates made = new TestCertificates(folder);
             made.openssl(
                     "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 30"
                             + " -subj /CN=Lattice-test-CA -keyout ca.key -out ca.crt");

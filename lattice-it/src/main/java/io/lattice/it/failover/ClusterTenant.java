@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param name null: the default one, which nobody has to name
 /// @param targets how its clients reach the nodes
-record Tenant(@Nullable String name, List<Target> targets) {
-    Tenant {
+record ClusterTenant(@Nullable String name, List<Target> targets) {
+    ClusterTenant {
         targets = List.copyOf(targets);
     }
 
     /// The tenant with clients that go to the nodes themselves.
-    static Tenant of(TestCluster cluster, @Nullable String name) {
-        return new Tenant(
+    static ClusterTenant of(TestCluster cluster, @Nullable String name) {
+        return new ClusterTenant(
                 name,
                 IntStream.range(0, cluster.size())
                         .mapToObj(i -> Target.of(cluster, i, name))

@@ -6,7 +6,7 @@ package io.lattice.it.failover;
 /// @param modRevision the revision that wrote it; 0 if it was not there
 /// @param headerRevision the store's revision in the answer
 /// @param start and end are System.nanoTime around the call
-record Read(
+record RegisterRead(
         String key,
         long number,
         long modRevision,
