@@ -12,6 +12,8 @@ import io.lattice.gateway.config.BrowserAccess;
 import io.lattice.gateway.connections.ConnectionCount;
 import io.lattice.gateway.security.CertificateRequired;
 import io.lattice.gateway.security.PortTls;
+import io.lattice.gateway.unary.UnaryMethods;
+import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -67,6 +69,7 @@ public final class ClientPort {
         private final Limits limits;
         private final ConnectionCount count;
         private final Endpoints endpoints;
+        private final UnaryMethods fastPath;
         private final List<ServerTransportFilter> filters;
         private volatile boolean stopping;
 
@@ -74,6 +77,7 @@ public final class ClientPort {
                 Listeners listeners,
                 Limits limits,
                 Endpoints endpoints,
+                UnaryMethods fastPath,
                 List<ServerTransportFilter> filters) {
             this.listeners = listeners;
             this.limits = limits;
@@ -81,6 +85,7 @@ public final class ClientPort {
                     new ConnectionCount(
                             "client port", limits.connections(), limits.connectionsBound());
             this.endpoints = endpoints;
+            this.fastPath = fastPath;
             this.filters = List.copyOf(filters);
         }
 
@@ -98,6 +103,10 @@ public final class ClientPort {
 
         Endpoints endpoints() {
             return endpoints;
+        }
+
+        UnaryMethods fastPath() {
+            return fastPath;
         }
 
         /// What the filters make of a connection's attributes. gRPC does the same for its own.
@@ -163,7 +172,12 @@ public final class ClientPort {
                         health,
                         metrics == null ? null : new MetricsPage(metrics),
                         new JsonGateway(guarded, tracers));
-        Connections connections = new Connections(listeners, limits, endpoints, filters);
+        UnaryMethods fastPath =
+                new UnaryMethods(
+                        guarded.stream().filter(ClientPort::isKv).toList(),
+                        tracers,
+                        limits.messageBytes());
+        Connections connections = new Connections(listeners, limits, endpoints, fastPath, filters);
         NettyServerBuilder builder =
                 NettyServerBuilder.forAddress(listeners.addresses().getFirst())
                         .directExecutor()
@@ -193,6 +207,10 @@ public final class ClientPort {
             loops.shutdown();
             throw e;
         }
+    }
+
+    private static boolean isKv(ServerServiceDefinition service) {
+        return service.getServiceDescriptor().getName().equals(KVGrpc.SERVICE_NAME);
     }
 
     /// Where it listens, but not in plain text beside TLS. gRPC knows its addresses in no order.

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// The one place that uses what grpc-java keeps internal: how a connection of its listener is handed to its HTTP/2, or taken
+/// Uses what grpc-java keeps internal: how a connection of its listener is handed to its HTTP/2, or taken
 /// away from it. `ClientPortTest` fails if another version of grpc-java works differently.
 final class GrpcTransport {
     private static final Method WRITE_QUEUE = internal("NettyServerHandler", "getWriteQueue");

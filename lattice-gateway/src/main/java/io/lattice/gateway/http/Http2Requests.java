@@ -171,7 +171,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
 
         @Override
         public void reset(boolean again) {
-            Http2Error error = again ? Http2Error.REFUSED_STREAM : Http2Error.ENHANCE_YOUR_CALM;
+            Http2Error error = StreamControl.error(again);
             ctx.executor()
                     .execute(() -> {
                         if (http2.connection().stream(stream) != null) {

@@ -2,6 +2,7 @@ package io.lattice.gateway.http;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.lattice.gateway.security.PortTls;
+import io.lattice.gateway.unary.UnaryCalls;
 import io.lattice.gateway.wire.RoomyAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -116,6 +117,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private void toHttp2(ChannelHandlerContext ctx) {
         SSLSession session = session();
         Http2Requests requests = Http2Requests.install(port, grpc, session);
+        UnaryCalls.install(port.fastPath(), grpc);
         ctx.pipeline().addBefore(ctx.name(), null, new PingAnswers(grpc.connection()));
         GrpcTransport.toGrpc(ctx, grpc, session, requests::controlOfCall);
     }

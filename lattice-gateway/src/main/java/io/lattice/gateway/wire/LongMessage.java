@@ -33,6 +33,11 @@ public final class LongMessage {
         return length;
     }
 
+    /// Has it written in protobuf's encoding; called by a call that frames it by itself.
+    public void openProtobuf(OutputStream target) {
+        protobuf = target;
+    }
+
     /// Has it written as JSON; called by a call that answers so.
     public void openJson(Consumer<String> target) {
         json = target;

@@ -1,6 +1,7 @@
 package io.lattice.gateway.wire;
 
 import io.grpc.Attributes;
+import io.netty.handler.codec.http2.Http2Error;
 import java.util.function.Supplier;
 
 /// What a call whose answer takes long needs of its connection, and gRPC doesn't offer. Any thread.
@@ -29,4 +30,9 @@ public interface StreamControl {
     ///
     /// @param again whether the client is to take it for UNAVAILABLE, and to ask again, rather than for RESOURCE_EXHAUSTED
     void reset(boolean again);
+
+    /// What a stream of HTTP/2 is [#reset] with.
+    static Http2Error error(boolean again) {
+        return again ? Http2Error.REFUSED_STREAM : Http2Error.ENHANCE_YOUR_CALM;
+    }
 }

@@ -1,0 +1,102 @@
+package io.lattice.gateway.unary;
+
+import com.google.common.base.Throwables;
+import io.grpc.Attributes;
+import io.grpc.InternalStatus;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.internal.KeepAliveEnforcer;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Headers;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.lang.invoke.VarHandle;
+
+/// What the fast path needs of grpc-netty, which keeps it to itself. `UnaryCallsTest` fails if another version works differently.
+final class GrpcInternals {
+    private static final MethodHandle METADATA;
+    private static final MethodHandle HEADERS;
+    private static final MethodHandle TRAILERS;
+    private static final VarHandle ATTRIBUTES;
+    private static final VarHandle PINGS;
+
+    static {
+        try {
+            Class<?> utils = Class.forName("io.grpc.netty.Utils");
+            Class<?> handler = Class.forName("io.grpc.netty.NettyServerHandler");
+            MethodHandles.Lookup grpc =
+                    MethodHandles.privateLookupIn(handler, MethodHandles.lookup());
+            METADATA =
+                    grpc.findStatic(
+                            utils,
+                            "convertHeaders",
+                            MethodType.methodType(Metadata.class, Http2Headers.class));
+            HEADERS =
+                    grpc.findStatic(
+                            utils,
+                            "convertServerHeaders",
+                            MethodType.methodType(Http2Headers.class, Metadata.class));
+            TRAILERS =
+                    grpc.findStatic(
+                            utils,
+                            "convertTrailers",
+                            MethodType.methodType(
+                                    Http2Headers.class, Metadata.class, boolean.class));
+            ATTRIBUTES = grpc.findVarHandle(handler, "attributes", Attributes.class);
+            PINGS = grpc.findVarHandle(handler, "keepAliveEnforcer", KeepAliveEnforcer.class);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("another version of grpc-netty", e);
+        }
+    }
+
+    private GrpcInternals() {}
+
+    /// What the filters have made of a connection, once its settings have come.
+    static Attributes attributes(Http2ConnectionHandler grpc) {
+        return (Attributes) ATTRIBUTES.get(grpc);
+    }
+
+    /// Cuts off a client that pings often while it is sent nothing.
+    static KeepAliveEnforcer pings(Http2ConnectionHandler grpc) {
+        return (KeepAliveEnforcer) PINGS.get(grpc);
+    }
+
+    static Metadata metadata(Http2Headers request) {
+        try {
+            return (Metadata) METADATA.invokeExact(request);
+        } catch (Throwable e) {
+            throw unchecked(e);
+        }
+    }
+
+    static Http2Headers headers(Metadata response) {
+        try {
+            return (Http2Headers) HEADERS.invokeExact(response);
+        } catch (Throwable e) {
+            throw unchecked(e);
+        }
+    }
+
+    static Http2Headers trailers(Status status, Metadata trailers, boolean headersSent) {
+        // A copy: services give the same to many calls.
+        Metadata all = new Metadata();
+        all.merge(trailers);
+        all.discardAll(InternalStatus.CODE_KEY);
+        all.discardAll(InternalStatus.MESSAGE_KEY);
+        all.put(InternalStatus.CODE_KEY, status);
+        if (status.getDescription() != null) {
+            all.put(InternalStatus.MESSAGE_KEY, status.getDescription());
+        }
+        try {
+            return (Http2Headers) TRAILERS.invokeExact(all, headersSent);
+        } catch (Throwable e) {
+            throw unchecked(e);
+        }
+    }
+
+    private static RuntimeException unchecked(Throwable thrown) {
+        Throwables.throwIfUnchecked(thrown);
+        return new IllegalStateException("these methods declare no exception", thrown);
+    }
+}

@@ -1,0 +1,75 @@
+package io.lattice.gateway.unary;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.internal.GrpcUtil;
+import io.lattice.gateway.wire.PackedMessages;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The methods that the fast path serves, for all connections of a port. Immutable.
+public final class UnaryMethods {
+    private static final AsciiString GRPC = AsciiString.cached(GrpcUtil.CONTENT_TYPE_GRPC);
+    private static final AsciiString ENCODING = AsciiString.cached(GrpcUtil.MESSAGE_ENCODING);
+
+    private final Map<AsciiString, ServerMethodDefinition<?, ?>> byPath = new HashMap<>();
+    private final ServerStreamTracer.Factory tracers;
+    private final int messageBytesMax;
+
+    /// @param services whose unary methods are served. They hear of a cancelled call by its listener only, not by the `Context`
+    /// @param tracers is told of every call
+    /// @param messageBytesMax largest encoded request
+    public UnaryMethods(
+            List<ServerServiceDefinition> services,
+            ServerStreamTracer.Factory tracers,
+            int messageBytesMax) {
+        this.tracers = tracers;
+        this.messageBytesMax = messageBytesMax;
+        for (ServerServiceDefinition service : services) {
+            for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
+                MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
+                if (descriptor.getType() == MethodDescriptor.MethodType.UNARY) {
+                    byPath.put(AsciiString.of("/" + descriptor.getFullMethodName()), method);
+                }
+            }
+        }
+    }
+
+    /// The method that a request asks for; null if it isn't served here, or if gRPC has more to do with the head than to pass it on.
+    @Nullable ServerMethodDefinition<?, ?> find(Http2Headers head) {
+        ServerMethodDefinition<?, ?> method =
+                head.path() instanceof AsciiString path ? byPath.get(path) : null;
+        return method != null
+                        && HttpMethod.POST.asciiName().contentEquals(head.method())
+                        && GRPC.contentEquals(head.get(HttpHeaderNames.CONTENT_TYPE))
+                        && !head.contains(ENCODING)
+                        && !head.contains(HttpHeaderNames.CONNECTION)
+                        && !head.contains(HttpHeaderNames.HOST)
+                ? method
+                : null;
+    }
+
+    /// Whether a body is exactly one message, neither compressed nor too large.
+    boolean isOneMessage(ByteBuf body) {
+        int length = body.readableBytes() - PackedMessages.FRAME_HEADER_BYTES;
+        return length >= 0
+                && length <= messageBytesMax
+                && body.getByte(body.readerIndex()) == 0
+                && body.getInt(body.readerIndex() + 1) == length;
+    }
+
+    ServerStreamTracer newTracer(ServerMethodDefinition<?, ?> method, Metadata headers) {
+        return tracers.newServerStreamTracer(
+                method.getMethodDescriptor().getFullMethodName(), headers);
+    }
+}

@@ -1,0 +1,231 @@
+package io.lattice.gateway.unary;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.InternalMetadata;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.lattice.gateway.wire.LongMessage;
+import io.lattice.gateway.wire.PackedMessages;
+import io.lattice.gateway.wire.StreamControl;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/// What a call of the fast path answers, on its way from the service's thread to the connection's event loop. A small message waits for
+/// the end of the call, so that all leaves as one buffer. Others leave in chunks, under HTTP/2's flow control.
+final class UnaryResponse implements StreamControl {
+    /// Beyond so many bytes on their way the client doesn't take data. The same as gRPC's.
+    private static final int UNSENT_BYTES_MAX = 32 << 10;
+
+    /// Each chunk is freed when it has left, so a slow client keeps less memory.
+    private static final int CHUNK_BYTES_MAX = 64 << 10;
+
+    private final ResponseWriter writer;
+    private final Http2Stream stream;
+    private final Runnable onRoom;
+    private final AtomicLong unsentBytes = new AtomicLong();
+    private volatile boolean ended;
+
+    // Of the service, which the event loop follows.
+    private @Nullable Metadata headers;
+    private byte @Nullable [] small;
+
+    // Of the event loop.
+    private boolean headersWritten;
+    private @Nullable ChannelFuture last;
+    private Status given = Status.UNKNOWN;
+    private Status brokenOff = Status.CANCELLED;
+
+    /// @param onRoom run on the event loop when the client has taken most of what was on its way
+    UnaryResponse(ResponseWriter writer, Http2Stream stream, Runnable onRoom) {
+        this.writer = writer;
+        this.stream = stream;
+        this.onRoom = onRoom;
+    }
+
+    void headers(Metadata sent) {
+        headers = sent;
+    }
+
+    /// Takes the message, and returns its encoded length.
+    int message(MessageLite message) {
+        int length = message.getSerializedSize();
+        if (length <= ResponseWriter.SMALL_BYTES_MAX) {
+            small = message.toByteArray();
+            return length;
+        }
+        try {
+            message.writeTo(new Chunks(length));
+        } catch (IOException e) {
+            throw new UncheckedIOException("chunks are in memory", e);
+        }
+        return length;
+    }
+
+    /// The same for one that is written later.
+    int message(LongMessage message) {
+        message.openProtobuf(new Chunks(message.length()));
+        return message.length();
+    }
+
+    void end(Status status, Metadata trailers) {
+        ended = true;
+        writer.execute(() -> writeEnd(small, status, trailers));
+    }
+
+    /// Ends it without the service, which may still be answering.
+    void abort(Status status) {
+        ended = true;
+        writer.execute(() -> writeEnd(null, status, new Metadata()));
+    }
+
+    boolean isEnded() {
+        return ended;
+    }
+
+    boolean hasRoom() {
+        return !ended && unsentBytes.get() < UNSENT_BYTES_MAX;
+    }
+
+    /// Whether all of it was handed to the kernel. On the event loop.
+    boolean hasLeft() {
+        return last != null && last.isSuccess();
+    }
+
+    /// How the call has ended for its client. On the event loop.
+    Status outcome() {
+        return hasLeft() ? given : brokenOff;
+    }
+
+    /// On the event loop.
+    void timeOut() {
+        brokenOff = Status.DEADLINE_EXCEEDED;
+        writer.execute(() -> writer.reset(stream, Http2Error.CANCEL));
+    }
+
+    @Override
+    public void flush() {
+        // Each chunk leaves when it is full.
+    }
+
+    @Override
+    public void reset(boolean again) {
+        writer.execute(() -> writer.reset(stream, StreamControl.error(again)));
+    }
+
+    private boolean isWritable() {
+        return last == null && ResponseWriter.isOpen(stream);
+    }
+
+    private void writeEnd(byte @Nullable [] message, Status status, Metadata trailers) {
+        if (!isWritable()) {
+            return;
+        }
+        given = status;
+        if (message != null
+                && Status.OK.equals(status)
+                && isEmpty(headers)
+                && isEmpty(trailers)
+                && writer.takesAtOnce(stream, message)) {
+            writer.whole(stream, message, finish());
+            return;
+        }
+        if (message != null) {
+            writeHeaders();
+            ByteBuffer body =
+                    ByteBuffer.allocate(PackedMessages.FRAME_HEADER_BYTES + message.length);
+            var _ =
+                    writer.data(
+                            stream,
+                            ResponseWriter.prefix(body, message.length).put(message).array());
+        }
+        writer.trailers(stream, GrpcInternals.trailers(status, trailers, headersWritten), finish());
+    }
+
+    /// Before the last write, within which the stream may close.
+    private ChannelPromise finish() {
+        ChannelPromise written = writer.newPromise();
+        last = written;
+        return written;
+    }
+
+    private static boolean isEmpty(@Nullable Metadata metadata) {
+        return metadata == null || InternalMetadata.headerCount(metadata) == 0;
+    }
+
+    private void writeHeaders() {
+        if (!headersWritten) {
+            headersWritten = true;
+            writer.headers(
+                    stream, GrpcInternals.headers(headers == null ? new Metadata() : headers));
+        }
+    }
+
+    private void writeChunk(byte[] chunk) {
+        if (isWritable()) {
+            writeHeaders();
+            int length = chunk.length;
+            writer.data(stream, chunk).addListener(_ -> sent(length));
+        }
+    }
+
+    private void sent(int bytes) {
+        long left = unsentBytes.addAndGet(-bytes);
+        if (left < UNSENT_BYTES_MAX && left + bytes >= UNSENT_BYTES_MAX && !ended) {
+            onRoom.run();
+        }
+    }
+
+    /// Takes a message whose length is known, and sends each chunk when it is full; the last one is as long as what is left.
+    private final class Chunks extends OutputStream {
+        private long left;
+        private ByteBuffer chunk;
+
+        Chunks(int messageBytes) {
+            left = (long) PackedMessages.FRAME_HEADER_BYTES + messageBytes;
+            chunk = ResponseWriter.prefix(next(), messageBytes);
+            sendIfFull();
+        }
+
+        private ByteBuffer next() {
+            int length = (int) Math.min(left, CHUNK_BYTES_MAX);
+            left -= length;
+            return ByteBuffer.allocate(length);
+        }
+
+        @Override
+        public void write(int single) {
+            write(new byte[] {(byte) single}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) {
+            if (length > left + chunk.remaining()) {
+                throw new IllegalStateException("a message is longer than it has said");
+            }
+            for (int done = 0; done < length; ) {
+                int taken = Math.min(length - done, chunk.remaining());
+                chunk.put(bytes, offset + done, taken);
+                done += taken;
+                sendIfFull();
+            }
+        }
+
+        @SuppressWarnings("ByteBufferBackingArray") // made by allocate
+        private void sendIfFull() {
+            if (!chunk.hasRemaining()) {
+                byte[] full = chunk.array();
+                chunk = next();
+                unsentBytes.addAndGet(full.length);
+                writer.execute(() -> writeChunk(full));
+            }
+        }
+    }
+}
