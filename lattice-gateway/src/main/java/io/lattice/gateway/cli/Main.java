@@ -1,6 +1,7 @@
 package io.lattice.gateway.cli;
 
 import io.lattice.gateway.config.LatticeConfig;
+import io.lattice.gateway.connections.EventLoops;
 import io.lattice.gateway.node.LatticeNode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -48,6 +49,7 @@ public final class Main implements Runnable {
     /// Runs a command and ends the process with its exit code.
     public static void main(String[] arguments) {
         Logging.useLogback();
+        EventLoops.fitToProcessors();
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         NodeRunner runner = new NodeRunner(Main::startNode, HostProcess.REAL);

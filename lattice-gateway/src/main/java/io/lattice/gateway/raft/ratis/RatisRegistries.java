@@ -2,8 +2,8 @@ package io.lattice.gateway.raft.ratis;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
-import com.codahale.metrics.LockFreeExponentiallyDecayingReservoir;
 import com.codahale.metrics.MetricRegistry;
+import com.codahale.metrics.SlidingWindowReservoir;
 import com.codahale.metrics.Timer;
 import io.lattice.gateway.observability.DurationHistogram;
 import io.lattice.gateway.observability.LibraryMetrics;
@@ -34,6 +34,11 @@ public final class RatisRegistries extends MetricRegistries {
     private static final String LOG_WORKER = "log_worker";
     private static final String LOG_APPENDER = "log_appender";
     private static final String SYNC_TIME = "syncTime";
+
+    /// A timer's quantiles are those of so many of its last durations. Ratis takes a dozen for each entry, and dropwizard's usual
+    /// reservoir keeps them in a sorted map.
+    private static final int SAMPLES = 512;
+
     private static final Pattern MEMBER_GROUP = Pattern.compile("@group-([0-9A-F]+)");
 
     private final Map<MetricRegistryInfo, Registry> registries = new ConcurrentHashMap<>();
@@ -178,13 +183,7 @@ public final class RatisRegistries extends MetricRegistries {
 
         @Override
         public Timekeeper timer(String name) {
-            Timer timer =
-                    metrics.timer(
-                            name,
-                            () ->
-                                    new Timer(
-                                            LockFreeExponentiallyDecayingReservoir.builder()
-                                                    .build()));
+            Timer timer = metrics.timer(name, () -> new Timer(new SlidingWindowReservoir(SAMPLES)));
             return name.equals(SYNC_TIME) && info.getMetricsComponentName().equals(LOG_WORKER)
                     ? () -> new SyncContext(timer, syncs, System.nanoTime())
                     : () -> timer.time()::stop;
