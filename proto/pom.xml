@@ -30,24 +30,29 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <!-- Copied when they have changed; the plugin would do it each time. -->
+        <directory>src/main/proto</directory>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <configuration>
+          <protoc>${protobuf.version}</protoc>
+          <sourceDirectories>
+            <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
+          </sourceDirectories>
+          <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
+        </configuration>
         <executions>
           <execution>
             <goals>
               <goal>generate</goal>
             </goals>
             <configuration>
-              <protoc>${protobuf.version}</protoc>
-              <sourceDirectories>
-                <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
-              </sourceDirectories>
-              <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
-              <!-- What the wire compatibility check compares with the descriptors of etcd. -->
-              <outputDescriptorFile>${project.build.directory}/descriptors.bin</outputDescriptorFile>
-              <outputDescriptorIncludeImports>true</outputDescriptorIncludeImports>
               <plugins>
                 <plugin kind="binary-maven">
                   <groupId>io.grpc</groupId>
@@ -56,6 +61,22 @@
                   <options>@generated=omit</options>
                 </plugin>
               </plugins>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- By itself: with descriptors the plugin writes all sources anew each time, and every module would be compiled again. -->
+            <id>descriptors</id>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+            <configuration>
+              <javaEnabled>false</javaEnabled>
+              <failOnMissingTargets>false</failOnMissingTargets>
+              <registerAsCompilationRoot>false</registerAsCompilationRoot>
+              <outputDirectory>${project.build.directory}/descriptors</outputDirectory>
+              <!-- What the wire compatibility check compares with the descriptors of etcd. -->
+              <outputDescriptorFile>${project.build.directory}/descriptors.bin</outputDescriptorFile>
+              <outputDescriptorIncludeImports>true</outputDescriptorIncludeImports>
             </configuration>
           </execution>
         </executions>
