@@ -63,7 +63,7 @@
     <lattice.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError</lattice.jvm.flags>
     <!-- Tests are over before the second compiler pays off. Full collections, which growing memory brings, hold up the nodes in a test
     process for longer than an election takes. -->
-    <lattice.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms1g -XX:+PerfDisableSharedMem</lattice.test.flags>
+    <lattice.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms1g -XX:+UseTransparentHugePages -XX:+PerfDisableSharedMem</lattice.test.flags>
     <!-- Whether `make test` runs a module's tests together with the gateway's. -->
     <lattice.tests.joined>false</lattice.tests.joined>
   </properties>

@@ -49,6 +49,8 @@ public final class NodeClient implements AutoCloseable {
         NettyChannelBuilder builder =
                 NettyChannelBuilder.forAddress(host, port)
                         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+                        // Else gRPC measures the bandwidth, with a ping for each answer.
+                        .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                         .disableRetry();
         if (tls == null) {
             builder.negotiationType(NegotiationType.PLAINTEXT);

@@ -86,6 +86,15 @@ public final class Tools {
                                 "-XX:+UseSerialGC",
                                 "-XX:MetaspaceSize=128m",
                                 "-Xmx512m",
+                                // Page faults are dear in virtual machines.
+                                "-Xmn32m",
+                                "-XX:+UseTransparentHugePages",
+                                // The class cache is mapped as it is, and only what runs is
+                                // compiled.
+                                "-XX:+UnlockDiagnosticVMOptions",
+                                "-XX:ArchiveRelocationMode=0",
+                                "-XX:-AOTRecordTraining",
+                                "-Dio.netty.leakDetection.level=disabled",
                                 "-Dio.netty.jfr.enabled=false",
                                 // Classes for reflective calls are made at each start.
                                 "-Djdk.reflect.useNativeAccessorOnly=true",

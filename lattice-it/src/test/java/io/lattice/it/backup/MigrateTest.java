@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -168,6 +169,7 @@ class MigrateTest {
                                                 .setKey(ByteString.copyFromUtf8("a/" + (i - 2)))
                                                 .build());
                 rounds = i;
+                Pace.keep();
             }
         }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.NodeClient;
@@ -123,6 +124,7 @@ class GuideCommandsTest {
                         while (!done.get()) {
                             lasting.status();
                             answered.incrementAndGet();
+                            Pace.keep();
                         }
                     });
 

@@ -9,6 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
@@ -204,6 +205,7 @@ class HostileNodeTest {
                             do {
                                 put();
                                 answered.incrementAndGet();
+                                Pace.keep();
                             } while (!done.get());
                         },
                         THREADS);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
@@ -117,6 +118,7 @@ class RotationTest {
                                     .setValue(ByteString.copyFromUtf8("v"))
                                     .build());
             answered.incrementAndGet();
+            Pace.keep();
         }
     }
 

@@ -2,20 +2,16 @@ package io.lattice.it.members;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.lattice.it.Pace;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 
 /// One client that puts key after key, and remembers what was acknowledged.
 final class LightLoad implements AutoCloseable {
     private static final long SECONDS = 10;
-
-    /// Between two puts, so that the processors are left to the nodes.
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
     private final AtomicReference<NodeClient> node;
@@ -42,7 +38,7 @@ final class LightLoad implements AutoCloseable {
             } catch (StatusRuntimeException unknown) {
                 // Applied or not: nobody was told that it was.
             }
-            LockSupport.parkNanos(PAUSE_NANOS);
+            Pace.keep();
         }
     }
 

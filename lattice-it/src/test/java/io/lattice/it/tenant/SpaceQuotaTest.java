@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
@@ -231,6 +232,7 @@ class SpaceQuotaTest {
         boolean back = false;
         while (!back && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(1)) {
             back = !alarms(channel).isEmpty();
+            Pace.keep();
         }
         return back;
     }
