@@ -56,7 +56,8 @@ class CorruptionTest {
         lattice.startNode(ODD);
         Await.until(
                 "the alarm is raised", LIMIT, () -> !alarms(lattice).isEmpty(), lattice::logTails);
-        assertThat(alarms(lattice)).isEqualTo("memberID:" + odd + "  alarm:CORRUPT");
+        // Go's protobuf prints one space or two, by the hash of the program.
+        assertThat(alarms(lattice)).matches("memberID:" + odd + "  ?alarm:CORRUPT");
         Await.until("it takes calls", LIMIT, () -> memberId(lattice) != 0, lattice::logTails);
         assertRefused(() -> put(lattice, 0), Status.Code.DATA_LOSS, "etcdserver: corrupt cluster");
         assertRefused(
