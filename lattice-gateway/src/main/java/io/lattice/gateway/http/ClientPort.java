@@ -233,7 +233,7 @@ public final class ClientPort {
         server.shutdown();
     }
 
-    /// Cuts off whatever is under way.
+    /// Cuts off whatever is under way. Connections with calls of the fast path end with their loops.
     public void close() {
         server.shutdownNow();
         loops.shutdown();

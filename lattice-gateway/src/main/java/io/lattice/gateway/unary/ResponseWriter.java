@@ -13,7 +13,6 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.nio.ByteBuffer;
@@ -55,17 +54,16 @@ final class ResponseWriter {
     private final Http2ConnectionHandler http2;
     private final ChannelHandlerContext ctx;
     private final Http2RemoteFlowController windows;
-    private final Http2HeadersEncoder.Configuration hpack;
     private final KeepAliveEnforcer pings;
     private final Queue<Runnable> writes = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean turnDue = new AtomicBoolean();
     private final Runnable turn = this::takeTurn;
+    private boolean tableSizeDue;
 
     ResponseWriter(Http2ConnectionHandler http2, ChannelHandlerContext ctx) {
         this.http2 = http2;
         this.ctx = ctx;
         this.windows = http2.encoder().flowController();
-        this.hpack = http2.encoder().configuration().headersConfiguration();
         this.pings = GrpcInternals.pings(http2);
     }
 
@@ -119,14 +117,22 @@ final class ResponseWriter {
         return body.put((byte) 0).putInt(messageBytes);
     }
 
-    /// Whether a small message may be written [#whole]. Not to a client that has made HPACK's table smaller: the next headers have to
-    /// confirm that.
+    /// The client has set the size of HPACK's table. The next headers have to confirm it, which netty's encoder does.
+    void tableResized() {
+        tableSizeDue = true;
+    }
+
+    boolean isConnected() {
+        return ctx.channel().isActive();
+    }
+
+    /// Whether a small message may be written [#whole].
     boolean takesAtOnce(Http2Stream stream, byte[] message) {
         int body = PackedMessages.FRAME_HEADER_BYTES + message.length;
         return windows.windowSize(stream) >= body
                 && windows.windowSize(http2.connection().connectionStream()) >= body
                 && ctx.channel().isWritable()
-                && hpack.maxHeaderTableSize() >= Http2CodecUtil.DEFAULT_HEADER_TABLE_SIZE;
+                && !tableSizeDue;
     }
 
     /// Writes the three frames of a success as one buffer, where netty's encoder takes six, and keeps the encoder's books.
@@ -162,6 +168,7 @@ final class ResponseWriter {
     }
 
     void headers(Http2Stream stream, Http2Headers headers) {
+        tableSizeDue = false;
         var _ = http2.encoder().writeHeaders(ctx, stream.id(), headers, 0, false, newPromise());
     }
 
@@ -173,9 +180,11 @@ final class ResponseWriter {
         var _ = http2.encoder().writeHeaders(ctx, stream.id(), trailers, 0, true, written);
     }
 
+    /// Ends the stream at once. netty would wait until the reset has left, which it never does to a client that reads nothing.
     void reset(Http2Stream stream, Http2Error error) {
         if (isOpen(stream)) {
             var _ = http2.resetStream(ctx, stream.id(), error.code(), newPromise());
+            http2.closeStream(stream, ctx.newSucceededFuture());
         }
     }
 }

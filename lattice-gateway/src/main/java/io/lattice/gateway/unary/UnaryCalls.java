@@ -15,6 +15,7 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
@@ -56,6 +57,15 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
         UnaryCalls calls = new UnaryCalls(methods, grpc);
         grpc.decoder().frameListener(calls);
         grpc.connection().addListener(calls.new Closings());
+    }
+
+    @Override
+    public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
+            throws Http2Exception {
+        if (settings.headerTableSize() != null) {
+            writer(ctx).tableResized();
+        }
+        super.onSettingsRead(ctx, settings);
     }
 
     @Override

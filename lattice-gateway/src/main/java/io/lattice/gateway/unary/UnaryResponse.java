@@ -41,7 +41,7 @@ final class UnaryResponse implements StreamControl {
     private boolean headersWritten;
     private @Nullable ChannelFuture last;
     private Status given = Status.UNKNOWN;
-    private Status brokenOff = Status.CANCELLED;
+    private boolean timedOut;
 
     /// @param onRoom run on the event loop when the client has taken most of what was on its way
     UnaryResponse(ResponseWriter writer, Http2Stream stream, Runnable onRoom) {
@@ -77,7 +77,10 @@ final class UnaryResponse implements StreamControl {
 
     void end(Status status, Metadata trailers) {
         ended = true;
-        writer.execute(() -> writeEnd(small, status, trailers));
+        // Not kept while the client takes its time.
+        byte[] message = small;
+        small = null;
+        writer.execute(() -> writeEnd(message, status, trailers));
     }
 
     /// Ends it without the service, which may still be answering.
@@ -101,12 +104,18 @@ final class UnaryResponse implements StreamControl {
 
     /// How the call has ended for its client. On the event loop.
     Status outcome() {
-        return hasLeft() ? given : brokenOff;
+        if (hasLeft()) {
+            return given;
+        }
+        if (timedOut) {
+            return Status.DEADLINE_EXCEEDED;
+        }
+        return writer.isConnected() ? Status.CANCELLED : Status.UNAVAILABLE;
     }
 
     /// On the event loop.
     void timeOut() {
-        brokenOff = Status.DEADLINE_EXCEEDED;
+        timedOut = true;
         writer.execute(() -> writer.reset(stream, Http2Error.CANCEL));
     }
 

@@ -12,6 +12,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.proto.mvccpb.KeyValue;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -48,6 +50,16 @@ class UnaryCallsTest {
         final List<String> paths = new CopyOnWriteArrayList<>();
         final List<String> ends = new CopyOnWriteArrayList<>();
 
+        /// Answers more than the sockets hold.
+        @SuppressWarnings("unchecked") // asked for ranges only
+        private static <A> void flood(ServerCall<?, A> call) {
+            KeyValue large =
+                    KeyValue.newBuilder().setValue(ByteString.copyFrom(new byte[64 << 20])).build();
+            call.sendHeaders(new Metadata());
+            call.sendMessage((A) RangeResponse.newBuilder().addKvs(large).build());
+            call.close(Status.OK, new Metadata());
+        }
+
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -64,7 +76,11 @@ class UnaryCallsTest {
                     if ("throw".equals(headers.get(DO))) {
                         throw new IllegalStateException("as the test wants");
                     }
-                    super.onHalfClose();
+                    if ("flood".equals(headers.get(DO))) {
+                        flood(call);
+                    } else {
+                        super.onHalfClose();
+                    }
                 }
 
                 @Override
@@ -253,6 +269,17 @@ class UnaryCallsTest {
 
         awaitEnds("cancel", "cancel");
         assertThat(calls.paths).containsExactly(FAST, FAST);
+    }
+
+    @Test
+    void aDeadlineEndsACallWhoseClientReadsNothing() throws Exception {
+        reconnect(new Http2Settings().initialWindowSize(1 << 30));
+        client.window(0, 1 << 30);
+
+        ask(1, head("Range").set("do", "flood").set("grpc-timeout", "500m"), body(3));
+
+        awaitEnds("cancel");
+        assertThat(calls.paths).containsExactly(FAST);
     }
 
     @Test
