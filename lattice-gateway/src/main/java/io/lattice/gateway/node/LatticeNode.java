@@ -449,7 +449,8 @@ public final class LatticeNode {
         return removed;
     }
 
-    /// Stops in order: no new calls, those under way finish, then consensus and the state.
+    /// Stops in order: health says so, leaderships are handed over, no new calls, those under way finish, then consensus and the state.
+    /// Watches, keepalives and calls that wait for a lock or to lead are ended, as they would not end by themselves.
     public void stop() {
         LOG.info("stopping");
         observer.drain(NodeSnapshot.Drain.DRAINING);
