@@ -10,7 +10,8 @@
   <artifactId>lattice-ratis</artifactId>
   <name>Lattice :: Ratis on our gRPC</name>
   <!-- Ratis is compiled against copies of gRPC, netty, protobuf and Guava whose names begin with org.apache.ratis.thirdparty. This module
-       has its classes with that prefix taken off, so that a node has one network stack. There is no code here. -->
+       has its classes with that prefix taken off, so that a node has one network stack. The few sources here take the place of classes
+       of Ratis, which are left out; each says why. -->
 
   <properties>
     <ratis.jars>${project.build.directory}/ratis</ratis.jars>
@@ -40,6 +41,10 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
     </dependency>
   </dependencies>
 
@@ -130,7 +135,11 @@
                   <zip destfile="${ratis.jars}/all.jar" duplicate="preserve" update="false">
                     <zipgroupfileset dir="${ratis.jars}/${ratis.version}" includes="*.jar"/>
                   </zip>
-                  <echo file="${ratis.jars}/rules" message="rule org.apache.ratis.thirdparty.** @1"/>
+                  <!-- A pattern can't have the $ of a nested class. -->
+                  <echo file="${ratis.jars}/rules">
+                    rule org.apache.ratis.thirdparty.** @1
+                    rule org.apache.ratis.server.impl.LeaderElection*ServerInterface*1 org.apache.ratis.server.impl.Candidacy
+                  </echo>
                   <java classname="com.eed3si9n.jarjar.Main" classpathref="maven.plugin.classpath" fork="true" failonerror="true">
                     <arg value="process"/>
                     <arg file="${ratis.jars}/rules"/>
@@ -143,15 +152,23 @@
                       <include name="META-INF/LICENSE"/>
                       <include name="META-INF/NOTICE"/>
                       <include name="ratis-version.properties"/>
+                      <exclude name="org/apache/ratis/server/impl/Candidacy.class"/>
+                      <exclude name="org/apache/ratis/util/AwaitForSignal.class"/>
+                      <exclude name="org/apache/ratis/util/JmxRegister.class"/>
+                      <exclude name="org/apache/ratis/util/TimeoutTimer*.class"/>
                     </patternset>
                   </unzip>
                   <!-- Last: its time is that of the whole. -->
-                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X.</echo>
+                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X. AwaitForSignal, Candidacy, JmxRegister and TimeoutTimer are Lattice's.</echo>
                 </sequential>
               </target>
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>

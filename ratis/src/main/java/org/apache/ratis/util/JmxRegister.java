@@ -4,7 +4,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/// Stands before Ratis' own class, with which it would show each group as a JMX bean. The first bean has the JVM make all that it has
+/// Takes the place of Ratis' own class, with which it would show each group as a JMX bean. The first bean has the JVM make all that it has
 /// itself, which takes a tenth of a start, and nobody looks at Ratis': metrics and the status page have more.
 ///
 /// Its package has no package-info, which would speak for all of Ratis' classes there.

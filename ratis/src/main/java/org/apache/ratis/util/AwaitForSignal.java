@@ -5,7 +5,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.NullMarked;
 
-/// Stands before Ratis' own class, which forgets a signal that comes while nobody waits yet. A committed entry would then be applied up to
+/// Takes the place of Ratis' own class, which forgets a signal that comes while nobody waits yet. A committed entry would then be applied up to
 /// 100 ms later, and a new one be sent to a follower half an election timeout later.
 ///
 /// Thread-safe.

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.NullMarked;
 
-/// Stands before Ratis' own class. Ratis sets a timeout for each request to a follower and cancels none, and its class wakes one of eight
+/// Takes the place of Ratis' own class. Ratis sets a timeout for each request to a follower and cancels none, and its class wakes one of eight
 /// threads for each. Here all that end within a tenth of a second run together at its end.
 ///
 /// Thread-safe.
