@@ -27,6 +27,10 @@ final class Schema implements AutoCloseable {
     private static final long MAX_LOG_BYTES = 8L << 20;
     private static final int KEPT_LOGS = 4;
     private static final long SHARD_BYTES_MIN = 32L << 20;
+
+    /// By so much the list of tables grows on the disk. The default takes 4 MiB for each store.
+    private static final long MANIFEST_STEP_BYTES = 64L << 10;
+
     private static final String NEVER_SECONDS = "4294967295";
 
     /// A table with so many deletions among neighbours, half of all, is compacted before its turn: whoever reads a range passes
@@ -54,6 +58,9 @@ final class Schema implements AutoCloseable {
                         .setAtomicFlush(true)
                         .setMaxBackgroundJobs(options.backgroundThreads())
                         .setMaxOpenFiles(options.maxOpenFiles())
+                        // By default 16 for each family, even for one without tables.
+                        .setMaxFileOpeningThreads(options.backgroundThreads())
+                        .setManifestPreallocationSize(MANIFEST_STEP_BYTES)
                         .setDbWriteBufferSize(options.memtableBytes())
                         // One apply thread writes: the plain memtable insert is cheaper than the
                         // concurrent one, and
