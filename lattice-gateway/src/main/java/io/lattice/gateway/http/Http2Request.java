@@ -1,6 +1,7 @@
 package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
+import io.lattice.gateway.wire.StreamControl;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -255,7 +256,7 @@ final class Http2Request implements HttpStream {
 
     private void reset(Http2Error error) {
         if (!gone) {
-            var _ = requests.http2().resetStream(ctx, stream.id(), error.code(), ctx.newPromise());
+            StreamControl.resetNow(requests.http2(), ctx, stream, error);
             requests.http2().flush(ctx);
         }
     }

@@ -174,8 +174,9 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             Http2Error error = StreamControl.error(again);
             ctx.executor()
                     .execute(() -> {
-                        if (http2.connection().stream(stream) != null) {
-                            var _ = http2.resetStream(ctx, stream, error.code(), ctx.newPromise());
+                        Http2Stream open = http2.connection().stream(stream);
+                        if (open != null) {
+                            StreamControl.resetNow(http2, ctx, open, error);
                             http2.flush(ctx);
                         }
                     });

@@ -2,6 +2,7 @@ package io.lattice.gateway.unary;
 
 import io.grpc.internal.KeepAliveEnforcer;
 import io.lattice.gateway.wire.PackedMessages;
+import io.lattice.gateway.wire.StreamControl;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -180,11 +181,9 @@ final class ResponseWriter {
         var _ = http2.encoder().writeHeaders(ctx, stream.id(), trailers, 0, true, written);
     }
 
-    /// Ends the stream at once. netty would wait until the reset has left, which it never does to a client that reads nothing.
     void reset(Http2Stream stream, Http2Error error) {
         if (isOpen(stream)) {
-            var _ = http2.resetStream(ctx, stream.id(), error.code(), newPromise());
-            http2.closeStream(stream, ctx.newSucceededFuture());
+            StreamControl.resetNow(http2, ctx, stream, error);
         }
     }
 }

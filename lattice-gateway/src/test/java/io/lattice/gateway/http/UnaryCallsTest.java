@@ -11,6 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
+import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.mvccpb.KeyValue;
@@ -21,7 +22,9 @@ import io.netty.handler.codec.http2.Http2Settings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The fast path, frame by frame. grpc-java is the oracle: it serves the same request if its body comes in two frames.
 class UnaryCallsTest {
@@ -70,6 +74,7 @@ class UnaryCallsTest {
                 call.close(Status.PERMISSION_DENIED.withDescription("100 % \u00fcber\n"), trailers);
                 return new ServerCall.Listener<>() {};
             }
+            StreamControl control = call.getAttributes().get(StreamControl.OF_CALL).get();
             return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
                 @Override
                 public void onHalfClose() {
@@ -78,6 +83,11 @@ class UnaryCallsTest {
                     }
                     if ("flood".equals(headers.get(DO))) {
                         flood(call);
+                    } else if ("flood, reset".equals(headers.get(DO))) {
+                        flood(call);
+                        // A reset that comes at once still finds room in the sockets.
+                        CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS)
+                                .execute(() -> control.reset(false));
                     } else {
                         super.onHalfClose();
                     }
@@ -280,6 +290,22 @@ class UnaryCallsTest {
 
         awaitEnds("cancel");
         assertThat(calls.paths).containsExactly(FAST);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FAST, GRPC})
+    void aResetEndsACallWhoseClientReadsNothing(String path) throws Exception {
+        reconnect(new Http2Settings().initialWindowSize(1 << 30));
+        client.window(0, 1 << 30);
+
+        client.head(1, head("Range").set("do", "flood, reset"));
+        if (path.equals(GRPC)) {
+            client.data(1, new byte[0], false);
+        }
+        client.data(1, body(3), true).flush();
+
+        await().untilAsserted(() -> assertThat(calls.ends).hasSize(1));
+        assertThat(calls.paths).containsExactly(path);
     }
 
     @Test

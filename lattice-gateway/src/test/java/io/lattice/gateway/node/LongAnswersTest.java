@@ -47,8 +47,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// A node whose answers may take 4 MiB together, with 10 MB in it: two long answers at a time.
 final class LongAnswersTest {
@@ -60,6 +63,10 @@ final class LongAnswersTest {
                     .setKey(ByteString.copyFromUtf8("k"))
                     .setRangeEnd(ByteString.copyFromUtf8("l"))
                     .build();
+
+    /// The same keys, by a request that takes more than one frame and so never the fast path.
+    private static final RangeRequest ALL_BY_GRPC =
+            ALL.toBuilder().setKey(ByteString.copyFromUtf8("k" + "\0".repeat(20_000))).build();
 
     @TempDir static Path root;
 
@@ -131,14 +138,19 @@ final class LongAnswersTest {
                 .toList();
     }
 
-    @Test
-    void answersAreWhole() {
+    static Stream<Named<RangeRequest>> requests() {
+        return Stream.of(Named.of("a small request", ALL), Named.of("a large one", ALL_BY_GRPC));
+    }
+
+    @ParameterizedTest
+    @MethodSource("requests")
+    void answersAreWhole(RangeRequest request) {
         List<KeyValue> expected = all();
 
-        RangeResponse ascending = client().range(ALL);
+        RangeResponse ascending = client().range(request);
         RangeResponse descending =
                 client().range(
-                                ALL.toBuilder()
+                                request.toBuilder()
                                         .setSortTarget(SortTarget.MOD)
                                         .setSortOrder(SortOrder.DESCEND)
                                         .setLimit(30)
@@ -146,11 +158,11 @@ final class LongAnswersTest {
         TxnResponse twice =
                 client().txn(
                                 TxnRequest.newBuilder()
-                                        .addSuccess(RequestOp.newBuilder().setRequestRange(ALL))
-                                        .addSuccess(RequestOp.newBuilder().setRequestRange(ALL))
+                                        .addSuccess(RequestOp.newBuilder().setRequestRange(request))
+                                        .addSuccess(RequestOp.newBuilder().setRequestRange(request))
                                         .build());
         List<KeyValue> streamed = new ArrayList<>();
-        client().rangeStream(ALL)
+        client().rangeStream(request)
                 .forEachRemaining(chunk -> streamed.addAll(chunk.getRangeResponse().getKvsList()));
 
         assertThat(ascending.getKvsList()).isEqualTo(expected);
@@ -293,10 +305,11 @@ final class LongAnswersTest {
         }
     }
 
-    @Test
-    void whoTakesItsAnswerLateSeesNoLaterWrite() throws Exception {
+    @ParameterizedTest
+    @MethodSource("requests")
+    void whoTakesItsAnswerLateSeesNoLaterWrite(RangeRequest request) throws Exception {
         List<KeyValue> expected = all();
-        SlowReader reader = reader();
+        SlowReader reader = reader(request);
         awaitOpen(1);
 
         put("k%03d".formatted(KEYS - 1), ByteString.copyFromUtf8("later"));
@@ -307,9 +320,10 @@ final class LongAnswersTest {
         put("k%03d".formatted(KEYS - 1), expected.getLast().getValue());
     }
 
-    @Test
-    void whoGoesFreesItsView() {
-        SlowReader reader = reader();
+    @ParameterizedTest
+    @MethodSource("requests")
+    void whoGoesFreesItsView(RangeRequest request) {
+        SlowReader reader = reader(request);
         awaitOpen(1);
 
         reader.close();
@@ -317,10 +331,11 @@ final class LongAnswersTest {
         awaitOpen(0);
     }
 
-    @Test
-    void whoTakesNothingIsCutOffWhenOthersWait() throws Exception {
-        SlowReader first = reader();
-        SlowReader second = reader();
+    @ParameterizedTest
+    @MethodSource("requests")
+    void whoTakesNothingIsCutOffWhenOthersWait(RangeRequest request) throws Exception {
+        SlowReader first = reader(request);
+        SlowReader second = reader(request);
         awaitOpen(2);
 
         // What is small needs no memory of theirs.
@@ -349,8 +364,8 @@ final class LongAnswersTest {
                 .until(() -> node.reads().open() == count);
     }
 
-    private SlowReader reader() {
-        SlowReader reader = new SlowReader();
+    private SlowReader reader(RangeRequest request) {
+        SlowReader reader = new SlowReader(request);
         slow.add(reader);
         return reader;
     }
@@ -363,9 +378,9 @@ final class LongAnswersTest {
         private final CompletableFuture<RangeResponse> answer = new CompletableFuture<>();
         private @Nullable RangeResponse taken;
 
-        SlowReader() {
+        SlowReader(RangeRequest request) {
             call.start(this, new Metadata());
-            call.sendMessage(ALL);
+            call.sendMessage(request);
             call.halfClose();
         }
 
