@@ -134,7 +134,7 @@ final class EtcdctlCommands {
         masks.put(Pattern.compile("(?m)^\\{.*\\n"), "");
         masks.put(Pattern.compile("127\\.0\\.0\\.1:\\d{3,}"), "HOST");
         // Some are filled up with spaces.
-        masks.put(Pattern.compile("(?<=Member) +[0-9a-f]{12,20}\\b"), " ID");
+        masks.put(Pattern.compile("(?<=Member|cluster) +[0-9a-f]{12,20}\\b"), " ID");
         masks.put(Pattern.compile("\\b[0-9a-f]{12,20}\\b"), "ID");
         masks.put(Pattern.compile("(\"(?:raft\\w+|dbSize\\w*|raft_term)\" ?:) ?\\d+"), "$1N");
         masks.put(Pattern.compile("\\b[\\d.]+ ?([µmn]?s|[kMG]?B|%)(?!\\w)"), "N $1");
