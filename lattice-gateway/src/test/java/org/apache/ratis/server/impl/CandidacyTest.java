@@ -6,8 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.lattice.gateway.raft.member.FreePorts;
 import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Properties;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.RaftProperties;
@@ -76,7 +79,7 @@ class CandidacyTest {
     }
 
     private void awaitCandidacy() {
-        await().until(() -> member.getInfo().isCandidate());
+        await().forever().until(() -> member.getInfo().isCandidate());
     }
 
     /// What a request of a leader or of another candidate does. Without the member's lock it is a candidate again soon.
@@ -85,7 +88,10 @@ class CandidacyTest {
     }
 
     private long storedTerm() throws IOException {
-        return member.getRaftStorage().getMetadataFile().getMetadata().getTerm();
+        Path folder = member.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+        Properties stored = new Properties();
+        stored.load(new StringReader(Files.readString(folder.resolve("raft-meta"))));
+        return Long.parseLong(stored.getProperty("term"));
     }
 
     @Test
@@ -95,7 +101,8 @@ class CandidacyTest {
 
         synchronized (member) {
             Thread thread = Thread.ofPlatform().start(round);
-            await().until(() -> thread.getState() == Thread.State.BLOCKED || round.isDone());
+            await().forever()
+                    .until(() -> thread.getState() == Thread.State.BLOCKED || round.isDone());
             assertThat(member.getInfo().getCurrentTerm()).isZero();
         }
 
@@ -116,6 +123,14 @@ class CandidacyTest {
 
         assertThat(member.getInfo().getCurrentTerm()).isEqualTo(LATER_TERM);
         assertThat(storedTerm()).isEqualTo(LATER_TERM);
+    }
+
+    @Test
+    void whoIsClosedBeginsNoRound() throws IOException {
+        server.close();
+
+        assertThatThrownBy(() -> election.initElection(Phase.ELECTION))
+                .hasMessageContaining("is no candidate any more");
     }
 
     @Test

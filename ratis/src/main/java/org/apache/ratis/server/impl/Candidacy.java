@@ -32,11 +32,11 @@ final class Candidacy implements LeaderElection.ServerInterface {
         this.preVote = preVote;
     }
 
-    /// @throws IOException also if the member is no candidate any more; its election is closed then, and takes that for its end
+    /// @throws IOException also if the member is no candidate any more; its election takes that for its end
     @Override
     public ConfAndTerm initElection(Phase phase) throws IOException {
         synchronized (member) {
-            if (!isCandidate()) {
+            if (!stands()) {
                 throw new IOException(getMemberId() + " is no candidate any more");
             }
             ConfAndTerm round = member.getState().initElection(phase);
@@ -51,10 +51,15 @@ final class Candidacy implements LeaderElection.ServerInterface {
     @Override
     public void changeToLeader() {
         synchronized (member) {
-            if (isCandidate() && getCurrentTerm() == ballotTerm) {
+            if (stands() && getCurrentTerm() == ballotTerm) {
                 member.changeToLeader();
             }
         }
+    }
+
+    /// A member that is being closed keeps its role.
+    private boolean stands() {
+        return isCandidate() && isAlive();
     }
 
     @Override
