@@ -1,7 +1,7 @@
 package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
-import io.lattice.gateway.wire.StreamControl;
+import io.lattice.gateway.wire.PromptResets;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -256,7 +256,7 @@ final class Http2Request implements HttpStream {
 
     private void reset(Http2Error error) {
         if (!gone) {
-            StreamControl.resetNow(requests.http2(), ctx, stream, error);
+            PromptResets.reset(requests.http2(), ctx, stream.id(), error);
             requests.http2().flush(ctx);
         }
     }

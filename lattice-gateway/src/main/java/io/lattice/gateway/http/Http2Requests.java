@@ -1,6 +1,7 @@
 package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
+import io.lattice.gateway.wire.PromptResets;
 import io.lattice.gateway.wire.StreamControl;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,6 +13,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import io.netty.util.collection.IntObjectHashMap;
@@ -100,6 +102,14 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         return bodyBytes <= (long) BODIES_MAX * port.limits().bodyBytes();
     }
 
+    /// The first frame of a connection.
+    @Override
+    public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
+            throws Http2Exception {
+        PromptResets.install(http2);
+        super.onSettingsRead(ctx, settings);
+    }
+
     @Override
     public void onHeadersRead(
             ChannelHandlerContext ctx,
@@ -162,7 +172,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     }
 
     /// A stream of gRPC.
-    private record CallControl(Http2ConnectionHandler http2, ChannelHandlerContext ctx, int stream)
+    record CallControl(Http2ConnectionHandler http2, ChannelHandlerContext ctx, int stream)
             implements StreamControl {
         @Override
         public void flush() {
@@ -174,9 +184,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             Http2Error error = StreamControl.error(again);
             ctx.executor()
                     .execute(() -> {
-                        Http2Stream open = http2.connection().stream(stream);
-                        if (open != null) {
-                            StreamControl.resetNow(http2, ctx, open, error);
+                        if (http2.connection().stream(stream) != null) {
+                            PromptResets.reset(http2, ctx, stream, error);
                             http2.flush(ctx);
                         }
                     });
@@ -184,9 +193,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     }
 
     private void reset(ChannelHandlerContext ctx, int streamId) {
-        var _ =
-                http2.resetStream(
-                        ctx, streamId, Http2Error.PROTOCOL_ERROR.code(), ctx.newPromise());
+        PromptResets.reset(http2, ctx, streamId, Http2Error.PROTOCOL_ERROR);
     }
 
     @Override

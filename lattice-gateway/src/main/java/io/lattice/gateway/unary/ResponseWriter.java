@@ -2,7 +2,7 @@ package io.lattice.gateway.unary;
 
 import io.grpc.internal.KeepAliveEnforcer;
 import io.lattice.gateway.wire.PackedMessages;
-import io.lattice.gateway.wire.StreamControl;
+import io.lattice.gateway.wire.PromptResets;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -183,7 +183,7 @@ final class ResponseWriter {
 
     void reset(Http2Stream stream, Http2Error error) {
         if (isOpen(stream)) {
-            StreamControl.resetNow(http2, ctx, stream, error);
+            PromptResets.reset(http2, ctx, stream.id(), error);
         }
     }
 }

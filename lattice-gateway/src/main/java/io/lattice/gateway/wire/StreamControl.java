@@ -1,10 +1,7 @@
 package io.lattice.gateway.wire;
 
 import io.grpc.Attributes;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
-import io.netty.handler.codec.http2.Http2Stream;
 import java.util.function.Supplier;
 
 /// What a call whose answer takes long needs of its connection, and gRPC doesn't offer. Any thread.
@@ -37,16 +34,5 @@ public interface StreamControl {
     /// What a stream of HTTP/2 is [#reset] with.
     static Http2Error error(boolean again) {
         return again ? Http2Error.REFUSED_STREAM : Http2Error.ENHANCE_YOUR_CALM;
-    }
-
-    /// Resets a stream and frees what waits on it at once. netty would keep that until the reset has left, which it never does to a client
-    /// that reads nothing. On the connection's event loop; doesn't flush.
-    static void resetNow(
-            Http2ConnectionHandler http2,
-            ChannelHandlerContext ctx,
-            Http2Stream stream,
-            Http2Error error) {
-        var _ = http2.resetStream(ctx, stream.id(), error.code(), ctx.newPromise());
-        http2.closeStream(stream, ctx.newSucceededFuture());
     }
 }

@@ -1,5 +1,5 @@
-/// What the services and the client port share about the bytes between them: several messages in one write. Event loops run
-/// it. Knows no service and no protocol but gRPC's framing.
+/// What the services and the client port share about the bytes between them: several messages in one write, and resets of
+/// streams. Event loops run it. Knows no service, and no protocol but HTTP/2 and gRPC's framing.
 @NullMarked
 package io.lattice.gateway.wire;
 

@@ -22,6 +22,7 @@ import io.netty.handler.codec.http2.Http2Settings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +54,7 @@ class UnaryCallsTest {
 
         final List<String> paths = new CopyOnWriteArrayList<>();
         final List<String> ends = new CopyOnWriteArrayList<>();
+        final List<StreamControl> controls = new CopyOnWriteArrayList<>();
 
         /// Answers more than the sockets hold.
         @SuppressWarnings("unchecked") // asked for ranges only
@@ -75,6 +77,7 @@ class UnaryCallsTest {
                 return new ServerCall.Listener<>() {};
             }
             StreamControl control = call.getAttributes().get(StreamControl.OF_CALL).get();
+            controls.add(control);
             return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
                 @Override
                 public void onHalfClose() {
@@ -290,6 +293,21 @@ class UnaryCallsTest {
 
         awaitEnds("cancel");
         assertThat(calls.paths).containsExactly(FAST);
+    }
+
+    /// gRPC ends the call in any case.
+    @Test
+    void aDeadlineOfGrpcFreesAStreamWhoseClientReadsNothing() throws Exception {
+        reconnect(new Http2Settings().initialWindowSize(1 << 30));
+        client.window(0, 1 << 30);
+
+        client.head(1, head("Range").set("do", "flood").set("grpc-timeout", "1S"));
+        client.data(1, new byte[0], false).data(1, body(3), true).flush();
+
+        awaitEnds("cancel");
+        var call = (Http2Requests.CallControl) calls.controls.getFirst();
+        Callable<Integer> streams = call.http2().connection()::numActiveStreams;
+        await().until(() -> call.ctx().executor().submit(streams).get() == 0);
     }
 
     @ParameterizedTest
