@@ -117,13 +117,9 @@ class DiscoveryTest {
                 LIMIT,
                 () -> etcdctl(dns, 0, "put", "round", value).exit() == 0,
                 () -> members.stream().map(it -> it.logTail(30)).toList().toString());
-        Await.until(
-                "all members are known",
-                LIMIT,
-                () -> !etcdctl(dns, 1, "member", "list").orThrow().out().contains("unstarted"));
         return List.of(
                 etcdctl(dns, 1, "get", "round").orThrow().out(),
-                MemberList.withoutIds(etcdctl(dns, 1, "member", "list")));
+                MemberList.complete(() -> etcdctl(dns, 1, "member", "list")));
     }
 
     private static Command.Result etcdctl(ServerProcess dns, int member, String... arguments) {

@@ -3,6 +3,7 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Curl;
+import io.lattice.it.EtcdVersions;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -338,7 +339,10 @@ class EtcdProgramTest {
                         () -> running.stream().map(it -> it.logTail(30)).toList().toString());
                 seen.add(etcdctl.run("put", "k", "v").orThrow().out());
                 seen.add(etcdctl.run("get", "k", "--prefix").orThrow().out());
-                seen.add(MemberList.withoutIds(etcdctl.run("member", "list")));
+                seen.add(MemberList.complete(() -> etcdctl.run("member", "list")));
+                if (name.equals("etcd")) {
+                    EtcdVersions.awaitDecided(() -> curl(url + "/version", tls));
+                }
                 for (String page : List.of("health", "version")) {
                     seen.add(curl(url + "/" + page, tls));
                 }

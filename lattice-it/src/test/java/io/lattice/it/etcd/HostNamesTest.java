@@ -75,7 +75,7 @@ class HostNamesTest {
                 () -> etcdctl.run("put", "key", "value").exit() == 0,
                 () -> members.getFirst().logTail(30));
 
-        assertThat(etcdctl.run("member", "list").orThrow().out())
+        assertThat(MemberList.complete(() -> etcdctl.run("member", "list")))
                 .contains(
                         "http://app_etcd_0:" + clients.get(0), "http://app_etcd_1:" + peers.get(1));
     }

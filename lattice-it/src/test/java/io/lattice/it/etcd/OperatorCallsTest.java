@@ -205,7 +205,7 @@ class OperatorCallsTest {
                         answers.size(),
                         leaders,
                         answers.stream().map(it -> it.contains("\"isLearner\":true")).toList(),
-                        MemberList.withoutIds(client(0, 1).run("member", "list")));
+                        MemberList.complete(() -> client(0, 1).run("member", "list")));
     }
 
     /// As soon as its revision is nearly the leader's.

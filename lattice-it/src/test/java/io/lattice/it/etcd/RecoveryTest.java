@@ -94,7 +94,7 @@ class RecoveryTest {
             Etcdctl etcdctl = answers(members.getLast(), 1);
             return List.of(
                     etcdctl.run("get", "kept").orThrow().out(),
-                    MemberList.withoutIds(etcdctl.run("member", "list")));
+                    MemberList.complete(() -> etcdctl.run("member", "list")));
         } finally {
             members.forEach(ServerProcess::close);
         }

@@ -7,6 +7,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.lattice.it.Clusters;
+import io.lattice.it.EtcdVersions;
+import io.lattice.it.Http;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -112,6 +114,7 @@ class JsonGatewayDifferentialTest {
         TestCluster lattice = CLUSTERS.plain("lattice", new LatticeKind(), 1);
         SoftAssertions all = new SoftAssertions();
         try (HttpClient client = client()) {
+            EtcdVersions.awaitDecided(() -> Http.get(etcd.clientUrl(0) + "/version").body());
             compare(all, client, etcd, lattice, REQUESTS);
             for (String get :
                     List.of(
