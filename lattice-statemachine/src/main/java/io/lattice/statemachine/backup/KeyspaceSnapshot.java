@@ -88,6 +88,8 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         try {
             view.passChanges(
                     keyspace,
+                    0,
+                    view.revision(keyspace),
                     (revision, key, record) -> {
                         check.run();
                         newest[0] = revision.main();

@@ -180,7 +180,7 @@ public final class Compactor implements AutoCloseable {
             buffer.clear();
             int taken = 0;
             byte[] from = KeyCodec.event(keyspace, next.main(), next.sub());
-            try (Cursor events = store.cursor(Family.EVENTS, from, end)) {
+            try (Cursor events = store.passingCursor(Family.EVENTS, from, end)) {
                 while (events.valid() && taken < EVENTS_PER_BATCH) {
                     byte[] at = events.key();
                     Revision revision =

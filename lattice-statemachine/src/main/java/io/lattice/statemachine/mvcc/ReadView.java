@@ -14,6 +14,7 @@ import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.NotInMemoryException;
+import io.lattice.statemachine.storage.PassingReader;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.StoreSnapshot;
@@ -141,23 +142,36 @@ public final class ReadView implements AutoCloseable {
         return new InMemoryReader(state.keyspaces().get(keyspace));
     }
 
-    /// Hands the changes of a keyspace with `fromMain` <= main revision <= `toMain` that compaction has left to the sink, in
-    /// revision order, until it has enough.
-    public void scanChanges(int keyspace, long fromMain, long toMain, ChangeSink sink) {
-        byte[] lower = KeyCodec.event(keyspace, fromMain, 0);
-        byte[] upper = KeyCodec.event(keyspace, toMain + 1, 0);
-        try (Cursor events = snapshot.cursor(Family.EVENTS, lower, upper)) {
-            scanChanges(events, keyspace, new Revision(fromMain, 0), toMain, sink);
+    /// Like [KeyReader#scan], but drives nothing out of the block cache.
+    public void passKeys(KeyRange range, long revision, KeyReader.Sink sink) {
+        boolean latest = revision >= revision(KeyCodec.keyspaceOf(range.lower()));
+        try (PassingReader reader = snapshot.passing()) {
+            var _ =
+                    new VisibleKeys(reader, state.sweeps())
+                            .scan(range, latest ? VisibleKeys.LATEST : revision, null, sink);
         }
     }
 
-    /// Hands all changes of a keyspace that are there to the sink, in revision order, until it has enough. Of what a compaction
-    /// freed, those are missing that the store has dropped by now, see [#droppedUpTo]. Drives nothing out of the block cache.
-    public void passChanges(int keyspace, ChangeSink sink) {
-        byte[] lower = KeyCodec.keyspaceStart(keyspace);
-        byte[] upper = KeyCodec.keyspaceEnd(keyspace);
+    /// Hands the changes of a keyspace with `fromMain` <= main revision <= `toMain` to the sink, in revision order, until it has
+    /// enough. Of what a compaction freed, those are missing that the store has dropped by now, see [#droppedUpTo]. Drives nothing
+    /// out of the block cache.
+    public void passChanges(int keyspace, long fromMain, long toMain, ChangeSink sink) {
+        byte[] lower = KeyCodec.event(keyspace, fromMain, 0);
+        byte[] upper = KeyCodec.event(keyspace, toMain + 1, 0);
         try (Cursor events = snapshot.passingCursor(Family.EVENTS, lower, upper)) {
-            scanChanges(events, keyspace, new Revision(0, 0), revision(keyspace), sink);
+            scanEvents(
+                    events,
+                    keyspace,
+                    new Revision(fromMain, 0),
+                    BEGINNING,
+                    toMain,
+                    (main, sub, event) ->
+                            sink.accept(
+                                    new Revision(main, sub),
+                                    EventCodec.key(keyspace, event),
+                                    EventCodec.record(event)),
+                    (main, sub, key) ->
+                            sink.accept(new Revision(main, sub), key, RecordCodec.TOMBSTONE));
         }
     }
 
@@ -170,23 +184,6 @@ public final class ReadView implements AutoCloseable {
         long main = KeyCodec.getLong(mark, 0);
         // At the mark of one that is under way some may be left.
         return main == compactRevision(keyspace) ? main : main - 1;
-    }
-
-    private void scanChanges(
-            Cursor events, int keyspace, Revision from, long toMain, ChangeSink sink) {
-        scanEvents(
-                events,
-                keyspace,
-                from,
-                BEGINNING,
-                toMain,
-                (main, sub, event) ->
-                        sink.accept(
-                                new Revision(main, sub),
-                                EventCodec.key(keyspace, event),
-                                EventCodec.record(event)),
-                (main, sub, key) ->
-                        sink.accept(new Revision(main, sub), key, RecordCodec.TOMBSTONE));
     }
 
     /// Hands the changes of a keyspace with `fromMain` <= main revision <= `toMain` to the sink, in revision order, until it has

@@ -80,7 +80,7 @@ public final class DataHash {
         DataHash hash = new DataHash(view.keyspace(keyspace), exact, recordsMax, bytesMax);
         return switch (part) {
             case DataPart.Users _ -> hash.addUsers(view.auth(keyspace));
-            case DataPart.Keys keys -> hash.addKeys(keys, revision);
+            case DataPart.Keys keys -> hash.addKeys(view, keys, revision);
             case DataPart.Changes changes -> hash.addChanges(view, changes, revision);
         };
     }
@@ -99,9 +99,9 @@ public final class DataHash {
                 new DataPart.Keys(ByteString.EMPTY, ByteString.EMPTY));
     }
 
-    private Hashed addKeys(DataPart.Keys part, long revision) {
+    private Hashed addKeys(ReadView view, DataPart.Keys part, long revision) {
         ByteString end = part.end().isEmpty() ? TO_THE_END : part.end();
-        reader.scan(
+        view.passKeys(
                 KeyRange.of(reader.keyspace(), part.first(), end),
                 revision,
                 (key, record) -> {
@@ -124,7 +124,7 @@ public final class DataHash {
         long end = Math.min(part.end(), revision + 1);
         endChange = end;
         if (part.first() < endChange) {
-            view.scanChanges(reader.keyspace(), part.first(), endChange - 1, this::addChange);
+            view.passChanges(reader.keyspace(), part.first(), endChange - 1, this::addChange);
         }
         return hashed(
                 new DataPart.Changes(part.first(), endChange),

@@ -52,7 +52,7 @@ final class KeyspaceHash {
         KeyspaceHash hash = new KeyspaceHash(reader, revision, stopped);
         hash.crc.update(SEED);
         if (revision > 0) {
-            view.scanChanges(keyspace, 0, revision, hash::add);
+            view.passChanges(keyspace, 0, revision, hash::add);
         }
         return HashKVResponse.newBuilder()
                 .setHeader(headers.at(reader.revision()))

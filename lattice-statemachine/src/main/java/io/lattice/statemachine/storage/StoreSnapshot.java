@@ -71,6 +71,11 @@ public final class StoreSnapshot implements StoreReader {
         return store.cursor(family, options, lower, upper, false);
     }
 
+    /// A reader of the same state that leaves the block cache as it is.
+    public PassingReader passing() {
+        return new PassingReader(store, options);
+    }
+
     /// The value of a key for threads that may not wait for a disk: from memtables and cached blocks.
     ///
     /// @throws NotInMemoryException if a disk would have to be read

@@ -437,7 +437,7 @@ final class StateStoreTest {
         driver.apply(command(delete("nothing", "")));
         List<String> found = new ArrayList<>();
         try (ReadView view = driver.store().view()) {
-            view.scanChanges(
+            view.passChanges(
                     KEYSPACE,
                     0,
                     Long.MAX_VALUE - 1,

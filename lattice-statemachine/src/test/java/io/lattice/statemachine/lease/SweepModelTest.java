@@ -409,7 +409,7 @@ final class SweepModelTest {
     private static List<String> history(ReadView view, int keyspace, long from, long to) {
         List<String> changes = new ArrayList<>();
         view.scanHistory(keyspace, from, to, change -> changes.add(describe(view, change)));
-        view.scanChanges(
+        view.passChanges(
                 keyspace,
                 from,
                 to,

@@ -19,8 +19,10 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.DamagedStoreException;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
+import io.lattice.statemachine.storage.NotInMemoryException;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
+import io.lattice.statemachine.storage.StoreSnapshot;
 import io.lattice.statemachine.storage.WriteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -111,14 +113,7 @@ final class DataHashTest {
     void aDamagedLargeValueCannotBeHashed() {
         byte[] key = KeyCodec.current(KEYSPACE, utf8("large"));
         byte[] change = KeyCodec.event(KEYSPACE, REVISION + 1, 0);
-        try (StateStore store = StateStore.open(root, OPTIONS)) {
-            Command large = command(put("large", "v".repeat(40_000)));
-            CommandBatch batch =
-                    CommandBatch.newBuilder()
-                            .addProposals(Proposal.newBuilder().addCommands(large))
-                            .build();
-            var _ = store.apply(new LogPosition(1, 100), batch, _ -> false);
-        }
+        putLarge();
         assertThat(hashes(2, REVISION + 1)).hasSizeGreaterThan(sound.size());
 
         damage((store, buffer) -> flip(store, buffer, Family.CURRENT, key));
@@ -158,6 +153,46 @@ final class DataHashTest {
             assertThat(DataHash.of(view, KEYSPACE, REVISION, changes, true, 4, 1 << 20)).isEmpty();
             assertThat(DataHash.of(view, KEYSPACE, REVISION, changes, true, 5, 1 << 20))
                     .isPresent();
+        }
+    }
+
+    /// It goes on all the time, and would fill the cache with all data and its history.
+    @Test
+    void hashingLeavesNothingInTheBlockCache() {
+        byte[] key = KeyCodec.current(KEYSPACE, utf8("a"));
+        byte[] change = KeyCodec.event(KEYSPACE, REVISION, 0);
+        byte[] largeValue = KeyCodec.event(KEYSPACE, REVISION + 1, 0);
+        putLarge();
+        try (StateStore store = StateStore.open(root, OPTIONS);
+                ReadView view = store.view()) {
+            StoreSnapshot stored = (StoreSnapshot) view.stored();
+            DataPart part = DataPart.FIRST;
+            while (part != null) {
+                part = DataHash.beginning(view, KEYSPACE, REVISION + 1, part, false, 2, 1).rest();
+            }
+
+            assertNotInMemory(stored, Family.CURRENT, key);
+            assertNotInMemory(stored, Family.EVENTS, change);
+            assertNotInMemory(stored, Family.EVENTS, largeValue);
+            assertThat(stored.get(Family.CURRENT, key))
+                    .isNotNull()
+                    .isEqualTo(stored.getInMemory(Family.CURRENT, key));
+        }
+    }
+
+    private static void assertNotInMemory(StoreSnapshot stored, Family family, byte[] key) {
+        assertThatThrownBy(() -> stored.getInMemory(family, key))
+                .isInstanceOf(NotInMemoryException.class);
+    }
+
+    private void putLarge() {
+        try (StateStore store = StateStore.open(root, OPTIONS)) {
+            Command large = command(put("large", "v".repeat(40_000)));
+            CommandBatch batch =
+                    CommandBatch.newBuilder()
+                            .addProposals(Proposal.newBuilder().addCommands(large))
+                            .build();
+            var _ = store.apply(new LogPosition(1, 100), batch, _ -> false);
         }
     }
 
