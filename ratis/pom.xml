@@ -135,10 +135,11 @@
                   <zip destfile="${ratis.jars}/all.jar" duplicate="preserve" update="false">
                     <zipgroupfileset dir="${ratis.jars}/${ratis.version}" includes="*.jar"/>
                   </zip>
-                  <!-- A pattern can't have the $ of a nested class. -->
+                  <!-- A pattern can't have the $ of a nested class. Java's CRC32C gives the same sums, by the processor's instructions. -->
                   <echo file="${ratis.jars}/rules">
                     rule org.apache.ratis.thirdparty.** @1
                     rule org.apache.ratis.server.impl.LeaderElection*ServerInterface*1 org.apache.ratis.server.impl.Candidacy
+                    rule org.apache.ratis.util.PureJavaCrc32C java.util.zip.CRC32C
                   </echo>
                   <java classname="com.eed3si9n.jarjar.Main" classpathref="maven.plugin.classpath" fork="true" failonerror="true">
                     <arg value="process"/>
@@ -159,7 +160,7 @@
                     </patternset>
                   </unzip>
                   <!-- Last: its time is that of the whole. -->
-                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X. AwaitForSignal, Candidacy, JmxRegister and TimeoutTimer are Lattice's.</echo>
+                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X. PureJavaCrc32C is java.util.zip.CRC32C. AwaitForSignal, Candidacy, JmxRegister and TimeoutTimer are Lattice's.</echo>
                 </sequential>
               </target>
             </configuration>

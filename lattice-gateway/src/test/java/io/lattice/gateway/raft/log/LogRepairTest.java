@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -101,6 +102,22 @@ class LogRepairTest {
 
         assertThat(Files.readAllBytes(segment)).isEqualTo(before);
         assertThat(readByRatis()).isEqualTo(entries);
+    }
+
+    /// Its checksum was computed by Ratis' own class, for which the module `ratis` puts Java's.
+    @Test
+    void anEntryOfTheFirstReleaseIsReadAndWrittenTheSame() throws IOException {
+        byte[] stored =
+                HexFormat.of()
+                        .parseHex(
+                                "526166744c6f673126080122220a200a0b6e317e313930326634"
+                                        + "3965120f3132372e302e302e313a3238313031380244ee59b7");
+        Files.write(segment, stored);
+
+        List<LogEntryProto> read = readByRatis();
+
+        assertThat(read).hasSize(1);
+        assertThat(write(read)).isEqualTo(stored);
     }
 
     @Test
