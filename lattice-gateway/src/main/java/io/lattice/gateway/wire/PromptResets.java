@@ -20,7 +20,8 @@ public final class PromptResets implements Http2LifecycleManager {
         this.http2 = http2;
     }
 
-    /// For the resets of gRPC and netty, as at a deadline. The connection has begun: netty would undo it then.
+    /// For the resets of gRPC and netty, as at a deadline. Call it after the connection has begun: netty puts its own manager in
+    /// place at the beginning.
     public static void install(Http2ConnectionHandler http2) {
         http2.encoder().lifecycleManager(new PromptResets(http2));
     }
