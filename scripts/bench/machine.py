@@ -19,6 +19,18 @@ def facts(directory):
     }
 
 
+def ticks():
+    """The processors' time so far, and how much of it a virtual machine's host gave to others."""
+    times = [int(part) for part in pathlib.Path("/proc/stat").read_text(encoding="utf-8").split()[1:9]]
+    return sum(times), times[-1]
+
+
+def stolen_percent(since):
+    """Of the time since these `ticks`. Latencies of both sides grow with it."""
+    passed, stolen = (now - then for now, then in zip(ticks(), since))
+    return round(100 * stolen / passed, 1)
+
+
 def _processor():
     for line in pathlib.Path("/proc/cpuinfo").read_text(encoding="utf-8").splitlines():
         if line.startswith("model name"):

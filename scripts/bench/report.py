@@ -92,7 +92,7 @@ def table(facts, versions, summary, bars, rounds, seconds):
         "it takes), ± half their spread",
         "an operation is a request; in watch rows an event delivered, in expiry rows a lease ended, and ms are those it was late",
         f"{facts['cores']} cores of {facts['processor']}, shared with the load generator; "
-        f"an fsync takes {facts['fsync_p50_us']} us",
+        f"an fsync takes {facts['fsync_p50_us']} us; the host took {facts['stolen_percent']} % of their time",
         "",
         f"{'row':<27}{'side':<9}{'operations/s':>20}{'p50 ms':>17}{'p99 ms':>17}{'server CPU us/op':>22}{'client us/op':>14}",
     ]

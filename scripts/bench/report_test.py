@@ -71,7 +71,7 @@ class ReportTest(unittest.TestCase):
     def test_table_shows_every_row_and_bar(self):
         summary = report.summarise({"expiry-100000": sides([result()], [result(p50=999.0)])})
 
-        text = report.table({"cores": 2, "processor": "p", "fsync_p50_us": 1}, {"etcd": "e"}, summary,
+        text = report.table({"cores": 2, "processor": "p", "fsync_p50_us": 1, "stolen_percent": 0}, {"etcd": "e"}, summary,
                             report.judge(summary), 1, 8)
 
         self.assertIn("pass  expiry-100000: p99 is 1.00 times etcd's", text)
