@@ -14,6 +14,7 @@ import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.MemberList;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -133,6 +134,7 @@ class PlacedClusterTest {
     }
 
     private static void theManifestOwnsTheMembers(Etcdctl etcdctl) {
+        MemberList.awaitComplete(() -> etcdctl.run("member", "list"));
         String members = etcdctl.run("member", "list").orThrow().out();
         String first = members.substring(0, members.indexOf(','));
         for (String change :

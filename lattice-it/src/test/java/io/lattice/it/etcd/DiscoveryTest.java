@@ -2,6 +2,7 @@ package io.lattice.it.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.MemberList;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.ServerFolder;

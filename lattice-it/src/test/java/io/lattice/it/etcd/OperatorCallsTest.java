@@ -2,6 +2,7 @@ package io.lattice.it.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.MemberList;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -204,7 +205,7 @@ class OperatorCallsTest {
                 .formatted(
                         answers.size(),
                         leaders,
-                        answers.stream().map(it -> it.contains("\"isLearner\":true")).toList(),
+                        answers.stream().map(OperatorCallsTest::isLearner).toList(),
                         MemberList.complete(() -> client(0, 1).run("member", "list")));
     }
 
@@ -220,6 +221,14 @@ class OperatorCallsTest {
                                                 .exit()
                                         == 0,
                 () -> pods.get(learner).logTail(30));
+        Await.until(
+                "pod-" + learner + " knows it",
+                LIMIT,
+                () -> LEADER.matcher(status(learner)).find() && !isLearner(status(learner)));
+    }
+
+    private static boolean isLearner(String status) {
+        return status.contains("\"isLearner\":true");
     }
 
     private long revision(int pod) {

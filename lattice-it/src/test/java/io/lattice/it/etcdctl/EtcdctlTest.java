@@ -3,6 +3,9 @@ package io.lattice.it.etcdctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.Curl;
+import io.lattice.it.EtcdVersions;
+import io.lattice.it.MemberList;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -49,6 +52,10 @@ class EtcdctlTest {
         lattice = CLUSTERS.secure("lattice", new LatticeKind(), 3);
         oracle = CLUSTERS.secure("etcd", new EtcdKind(false), 1);
         etcd = Etcdctl.of(oracle, 0);
+        MemberList.awaitComplete(() -> Etcdctl.of(lattice, 0).run("member", "list"));
+        lattice.awaitReady();
+        EtcdVersions.awaitDecided(() ->
+                Curl.run(Objects.requireNonNull(oracle.tls()), oracle.clientUrl(0) + "/version"));
     }
 
     private static String run(int member, String... arguments) {
@@ -359,6 +366,8 @@ class EtcdctlTest {
     @Test
     void endpointHashkvIsThatOfEtcdOnEveryMember() {
         run(0, "put", "hash", "1");
+        // A member hashes what it has applied. After a linearizable read that includes the put.
+        lattice.awaitReady();
         String expected =
                 all(etcd.run("endpoint", "hashkv", "--write-out=json").out(), HASH).get(0);
 

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.lattice.it.Clusters;
+import io.lattice.it.EtcdVersions;
+import io.lattice.it.Http;
+import io.lattice.it.MemberList;
 import io.lattice.it.cluster.EtcdKind;
+import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
@@ -61,6 +65,8 @@ class InteropTablesTest {
     static void startServers() {
         lattice = CLUSTERS.plain("lattice", new LatticeKind(), 1);
         etcd = CLUSTERS.plain("etcd", new EtcdKind(false), 1);
+        MemberList.awaitComplete(() -> Etcdctl.of(lattice, 0).run("member", "list"));
+        EtcdVersions.awaitDecided(() -> Http.get(etcd.clientUrl(0) + "/version").body());
     }
 
     /// The names in a table, and whether they are in its column of what is served.

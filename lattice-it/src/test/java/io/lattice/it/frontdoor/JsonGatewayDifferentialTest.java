@@ -24,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -108,6 +107,10 @@ class JsonGatewayDifferentialTest {
                     "/v3/lease/leases {}",
                     "/v3/auth/authenticate {\"name\":\"root\",\"password\":\"wrong\"}");
 
+    /// Four messages, two of which are cut in two on their way.
+    private static final List<String> RENEWALS =
+            List.of("{\"ID\":\"77\"} {\"I", "D\":\"78\"}\n", "{\"ID\":\"7", "9\"}{\"ID\":\"80\"}");
+
     @Test
     void theSameRequestsGetTheSameAnswers() throws Exception {
         TestCluster etcd = CLUSTERS.plain("etcd", new EtcdKind(false), 1);
@@ -139,7 +142,9 @@ class JsonGatewayDifferentialTest {
                         .isEqualTo(send(client, etcd, get, ""));
             }
             all.assertThat(watched(client, lattice)).isEqualTo(watched(client, etcd));
-            all.assertThat(renewed(client, lattice)).isEqualTo(renewed(client, etcd));
+            // etcd drops what comes of a request's body after its first answer.
+            all.assertThat(renewed(client, lattice, RENEWALS))
+                    .isEqualTo(renewed(client, etcd, List.of(String.join("", RENEWALS))));
             all.assertThat(proclaimed(client, lattice)).isEqualTo(proclaimed(client, etcd));
             // Nothing can be written any more.
             all.assertThat(alarmed(client, lattice)).isEqualTo(alarmed(client, etcd));
@@ -166,17 +171,12 @@ class JsonGatewayDifferentialTest {
         }
     }
 
-    /// What a stream of messages is answered, some of which are cut in two on their way.
-    private static List<JsonElement> renewed(HttpClient client, TestCluster cluster)
+    /// What a stream of messages is answered that comes in these pieces.
+    private static List<JsonElement> renewed(
+            HttpClient client, TestCluster cluster, List<String> texts)
             throws IOException, InterruptedException {
         List<byte[]> pieces =
-                Stream.of(
-                                "{\"ID\":\"77\"} {\"I",
-                                "D\":\"78\"}\n",
-                                "{\"ID\":\"7",
-                                "9\"}{\"ID\":\"80\"}")
-                        .map(piece -> piece.getBytes(StandardCharsets.UTF_8))
-                        .toList();
+                texts.stream().map(piece -> piece.getBytes(StandardCharsets.UTF_8)).toList();
         HttpResponse<String> response =
                 client.send(
                         HttpRequest.newBuilder(

@@ -48,6 +48,7 @@ class CorruptionTest {
     void aMemberThatDiffersIsFoundAndKeptFromServingUntilItHasTheOthersCopy() throws IOException {
         TestCluster lattice = CLUSTERS.plain("lattice", new LatticeKind(SETTINGS), 3);
         put(lattice, 0);
+        assertThat(get(lattice, ODD)).isEqualTo("v");
         String odd = Long.toUnsignedString(memberId(lattice));
         lattice.terminate(ODD);
         damage(lattice.node(ODD).directory().resolve("data"));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
+import io.lattice.it.MemberList;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
@@ -140,6 +141,7 @@ class MembersTest {
         etcd.found(0);
         lattice.awaitReady(0);
         etcd.awaitReady(0);
+        MemberList.awaitComplete(() -> lattice.etcdctl(0).run("member", "list"));
 
         refusesWhatEtcdRefuses();
         try (LightLoad load = new LightLoad(lattice.client(0))) {

@@ -229,7 +229,8 @@ class EtcdctlRecipesTest {
             long other = revisionOf(server.run("put", "other", "v2", "-w", "json").orThrow().out());
             awaitLines(watch, 7);
             watch.type("progress");
-            awaitLines(watch, 8);
+            // Each of the two watchers prints it.
+            awaitLines(watch, 9);
             assertThat(other).isEqualTo(put + 1);
             return printed(watch).stream()
                     .map(line ->

@@ -60,6 +60,9 @@ class WatchServiceTest extends WatchServiceFixture {
             stream.create(watch("a").setStartRevision(now + 3));
             stream.await("its creation", r -> r.responses().size() == 1);
             stream.progress();
+            // Requests are served in order.
+            stream.create(watch("unused"));
+            stream.await("a later request's answer", r -> r.responses().size() >= 2);
 
             put("a", "2");
             put("a", "3");
