@@ -153,8 +153,8 @@ public final class ReadView implements AutoCloseable {
     }
 
     /// Hands the changes of a keyspace with `fromMain` <= main revision <= `toMain` to the sink, in revision order, until it has
-    /// enough. Of what a compaction freed, those are missing that the store has dropped by now, see [#droppedUpTo]. Drives nothing
-    /// out of the block cache.
+    /// enough. Of what a compaction freed, those are missing that the store has dropped by now, see [#droppedUpTo]. The stored
+    /// changes don't go into the block cache.
     public void passChanges(int keyspace, long fromMain, long toMain, ChangeSink sink) {
         byte[] lower = KeyCodec.event(keyspace, fromMain, 0);
         byte[] upper = KeyCodec.event(keyspace, toMain + 1, 0);
