@@ -14,6 +14,10 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
+// watchersAtOnce is how many watchers a stream asks for before it reads the answers: a server stops reading a
+// stream whose answers aren't taken.
+const watchersAtOnce = 1000
+
 // sequenceBytes begin each value and say the how-manieth put it is, so that an event tells when its put was sent.
 const sequenceBytes = 8
 
@@ -142,9 +146,19 @@ func (l *watchLoad) serve(ctx context.Context, stream pb.Watch_WatchClient, watc
 
 // create asks for the watchers one by one, with their places as ids.
 func (l *watchLoad) create(stream pb.Watch_WatchClient, watchers []*watcher) error {
-	for id, w := range watchers {
+	for first := 0; first < len(watchers); first += watchersAtOnce {
+		if err := l.createPart(stream, first, watchers[first:min(first+watchersAtOnce, len(watchers))]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// createPart asks for watchers, whose ids begin at first, and waits for the answers.
+func (l *watchLoad) createPart(stream pb.Watch_WatchClient, first int, watchers []*watcher) error {
+	for i, w := range watchers {
 		key, end := l.rangeOf(w.rangeIndex)
-		request := &pb.WatchCreateRequest{Key: key, RangeEnd: end, WatchId: int64(id)}
+		request := &pb.WatchCreateRequest{Key: key, RangeEnd: end, WatchId: int64(first + i)}
 		err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: request}})
 		if err != nil {
 			return fmt.Errorf("a watcher can't be asked for: %w", err)
