@@ -16,7 +16,7 @@ build: ## compile everything with all static analysis, and package the jars
 build-release: ## dist/lattice and dist/lattice-VERSION-linux-ARCH.tar.gz
 	@scripts/dist
 
-test: ## run all tests
+test: ## run all tests (as root; installs the packages that they need)
 	@scripts/test
 
 robustness: ## faults at random on a real cluster, checked by what its clients saw (ARGS="--rounds N --seed S")
