@@ -190,7 +190,7 @@ class SnapshotFilesTest {
 
     @Test
     @Order(2)
-    void etcdGetsItBackWithWhatWasWrittenSince() {
+    void etcdGetsItBackWithWhatWasWrittenSince() throws IOException {
         fill(lattice.client(1), LEASE + 1);
         Path saved = save(lattice, "lattice.db");
         String status = run(ETCDUTL, "snapshot", "status", saved.toString()).out();
@@ -200,6 +200,17 @@ class SnapshotFilesTest {
                 .isEqualTo(status);
         assertThat(contents(back.client(0))).isEqualTo(contents(lattice.client(0)));
         assertUsersAreKnown(Etcdctl.of(back, 0));
+        assertThat(buckets(saved)).isEqualTo(buckets(CLUSTERS.directory("etcd.db")));
+    }
+
+    /// The buckets that bbolt finds in a copy of a snapshot, which it checks and empties.
+    private static List<String> buckets(Path snapshot) throws IOException {
+        Path copy = Files.copy(snapshot, Path.of(snapshot + ".copy"));
+        return run(Tools.pinned("boltcheck").toString(), copy.toString())
+                .out()
+                .lines()
+                .map(line -> line.split(" ")[1])
+                .toList();
     }
 
     private static TestCluster restoredEtcd(String name, Path saved, String... flags) {

@@ -20,20 +20,27 @@ import java.util.HexFormat;
 /// | [#ALARM] | etcdserverpb.AlarmMember | nothing |
 /// | [#META] | [#FINISHED_COMPACTION], [#SCHEDULED_COMPACTION] | revision |
 /// | | [#STORAGE_VERSION] | text |
+/// | | [#CONSISTENT_INDEX] | index of the last log entry that the database reflects (8) |
 /// | [#AUTH] | [#AUTH_ENABLED] | 0 or 1, a byte |
 /// | | [#AUTH_REVISION] | number (8) |
 /// | [#AUTH_USERS], [#AUTH_ROLES] | name | authpb.User, authpb.Role |
+/// | [#MEMBERS], [#MEMBERS_REMOVED] | member id | the member as JSON, `removed` |
+/// | [#CLUSTER] | `clusterVersion`, `downgrade` | text |
 final class EtcdSchema {
     static final String ALARM = "alarm";
     static final String AUTH = "auth";
     static final String AUTH_ROLES = "authRoles";
     static final String AUTH_USERS = "authUsers";
+    static final String CLUSTER = "cluster";
     static final String KEY = "key";
     static final String LEASE = "lease";
+    static final String MEMBERS = "members";
+    static final String MEMBERS_REMOVED = "members_removed";
     static final String META = "meta";
 
     static final String AUTH_ENABLED = "authEnabled";
     static final String AUTH_REVISION = "authRevision";
+    static final String CONSISTENT_INDEX = "consistent_index";
     static final String FINISHED_COMPACTION = "finishedCompactRev";
     static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
     static final String STORAGE_VERSION = "storageVersion";

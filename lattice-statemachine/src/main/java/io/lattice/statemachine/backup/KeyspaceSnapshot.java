@@ -20,8 +20,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// All that a keyspace holds at one revision, as etcd would have it in its database: keys with their history, leases, alarms, users and roles, and
-/// how far it is compacted. Members aren't in it: whoever restores it says who they are.
+/// A keyspace at one revision, as etcd would have it in its database: keys with their history,
+/// leases, alarms, users and roles, and how far it is compacted.
+///
+/// It has all of etcd's buckets, because etcd ends when it uses one that is missing. Those that
+/// describe the cluster are empty: a restore replaces the members, and the restored cluster records
+/// its own version.
 ///
 /// A compaction whose leavings aren't all gone yet is in it as one that etcd goes on with when it starts.
 public final class KeyspaceSnapshot implements BoltWriter.Contents {
@@ -47,10 +51,13 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         writer.bucket(EtcdSchema.ALARM);
         writeAlarms(writer);
         writeUsers(writer);
+        writer.bucket(EtcdSchema.CLUSTER);
         writer.bucket(EtcdSchema.KEY);
         writeHistory(writer);
         writer.bucket(EtcdSchema.LEASE);
         writeLeases(writer);
+        writer.bucket(EtcdSchema.MEMBERS);
+        writer.bucket(EtcdSchema.MEMBERS_REMOVED);
         writer.bucket(EtcdSchema.META);
         writeMeta(writer);
     }

@@ -12,32 +12,34 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// The pages of one bucket, from the leaves up. A page is written when the next element has no room in it, a branch so behind its
-/// children.
+/// Writes the pages of one bucket from the leaves up, each branch after its children.
+///
+/// Every branch has at least two children, whatever the number and the sizes of the keys, because
+/// bbolt panics when it rebalances a node that has no sibling. A page whose minimum of elements
+/// doesn't fit into it continues in overflow pages.
 final class TreeWriter {
     private static final int ROOM = PAGE_BYTES - HEADER_BYTES;
-
-    /// What a page's count can hold.
-    private static final int ELEMENTS_MAX = 0xffff;
+    private static final int CHILDREN_MIN = 2;
 
     private final BoltWriter.Pages pages;
     private final int elementFlags;
     private final List<byte[]> keys = new ArrayList<>();
     private final List<byte[]> values = new ArrayList<>();
     private int used;
-    private final List<Branch> branches = new ArrayList<>();
+
+    /// For each level of branches, from the lowest, the pages that have no parent yet.
+    private final List<List<Child>> levels = new ArrayList<>();
+
     private byte[] last = new byte[0];
 
-    /// The page of a level that isn't full.
-    private static final class Branch {
-        private final List<byte[]> keys = new ArrayList<>();
-        private final List<Long> children = new ArrayList<>();
-        private int used;
+    /// A page that has been written, with the lowest key below it.
+    private static final class Child {
+        private final byte[] firstKey;
+        private final long page;
 
-        void clear() {
-            keys.clear();
-            children.clear();
-            used = 0;
+        Child(byte[] firstKey, long page) {
+            this.firstKey = firstKey;
+            this.page = page;
         }
     }
 
@@ -48,7 +50,7 @@ final class TreeWriter {
     }
 
     boolean isEmpty() {
-        return keys.isEmpty() && branches.isEmpty();
+        return keys.isEmpty() && levels.isEmpty();
     }
 
     void put(byte[] key, byte[] value) throws IOException {
@@ -59,7 +61,7 @@ final class TreeWriter {
         }
         last = key;
         int bytes = Math.addExact(ELEMENT_BYTES + key.length, value.length);
-        if (!keys.isEmpty() && (used > ROOM - bytes || keys.size() == ELEMENTS_MAX)) {
+        if (!keys.isEmpty() && used > ROOM - bytes) {
             endLeaf();
         }
         keys.add(key);
@@ -67,23 +69,16 @@ final class TreeWriter {
         used += bytes;
     }
 
-    /// Writes what isn't yet, and returns the root's page.
+    /// Writes the remaining pages and returns the page of the root.
     long end() throws IOException {
-        if (branches.isEmpty()) {
+        if (levels.isEmpty()) {
             return writeLeaf();
         }
         endLeaf();
-        for (int level = 0; ; level++) {
-            Branch branch = branches.get(level);
-            boolean highest = level == branches.size() - 1;
-            if (highest && branch.children.size() == 1) {
-                return branch.children.getFirst();
-            }
-            if (highest) {
-                return writeBranch(branch);
-            }
-            endBranch(level);
+        for (int level = 0; level < levels.size() - 1; level++) {
+            addChild(level + 1, writeBranch(levels.get(level)));
         }
+        return writeBranch(levels.getLast()).page;
     }
 
     private void endLeaf() throws IOException {
@@ -92,7 +87,7 @@ final class TreeWriter {
         keys.clear();
         values.clear();
         used = 0;
-        addChild(0, first, page);
+        addChild(0, new Child(first, page));
     }
 
     private long writeLeaf() throws IOException {
@@ -118,46 +113,48 @@ final class TreeWriter {
         return pages.write(page);
     }
 
-    private void addChild(int level, byte[] first, long child) throws IOException {
-        if (level == branches.size()) {
-            branches.add(new Branch());
+    /// Adds a child to a level, and writes a branch once the level's children exceed a page. The
+    /// last children are held back, so that the last branch of the level has enough of them.
+    private void addChild(int level, Child child) throws IOException {
+        if (level == levels.size()) {
+            levels.add(new ArrayList<>());
         }
-        Branch branch = branches.get(level);
-        int bytes = ELEMENT_BYTES + first.length;
-        if (!branch.keys.isEmpty() && branch.used + bytes > ROOM) {
-            endBranch(level);
+        List<Child> children = levels.get(level);
+        children.add(child);
+        if (children.size() >= 2 * CHILDREN_MIN && branchBytes(children) > PAGE_BYTES) {
+            List<Child> written = children.subList(0, children.size() - CHILDREN_MIN);
+            Child branch = writeBranch(written);
+            written.clear();
+            addChild(level + 1, branch);
         }
-        branch.keys.add(first);
-        branch.children.add(child);
-        branch.used += bytes;
     }
 
-    private void endBranch(int level) throws IOException {
-        Branch branch = branches.get(level);
-        byte[] first = branch.keys.getFirst();
-        long page = writeBranch(branch);
-        branch.clear();
-        addChild(level + 1, first, page);
+    private static int branchBytes(List<Child> children) {
+        int bytes = HEADER_BYTES;
+        for (Child child : children) {
+            bytes = Math.addExact(bytes, ELEMENT_BYTES + child.firstKey.length);
+        }
+        return bytes;
     }
 
-    private long writeBranch(Branch branch) throws IOException {
-        int count = Math.ceilDiv(HEADER_BYTES + branch.used, PAGE_BYTES);
+    private Child writeBranch(List<Child> children) throws IOException {
+        byte[] firstKey = children.getFirst().firstKey;
+        int count = Math.ceilDiv(branchBytes(children), PAGE_BYTES);
         if (!pages.areWritten()) {
-            return pages.skip(count);
+            return new Child(firstKey, pages.skip(count));
         }
         ByteBuffer page = BoltWriter.newPages(count);
-        PageFormat.putHeader(page, pages.next(), BRANCH, branch.keys.size(), count - 1);
+        PageFormat.putHeader(page, pages.next(), BRANCH, children.size(), count - 1);
         int element = HEADER_BYTES;
-        int at = HEADER_BYTES + ELEMENT_BYTES * branch.keys.size();
-        for (int i = 0; i < branch.keys.size(); i++) {
-            byte[] key = branch.keys.get(i);
+        int at = HEADER_BYTES + ELEMENT_BYTES * children.size();
+        for (Child child : children) {
             page.putInt(element, at - element)
-                    .putInt(element + 4, key.length)
-                    .putLong(element + 8, branch.children.get(i));
-            page.put(at, key);
+                    .putInt(element + 4, child.firstKey.length)
+                    .putLong(element + 8, child.page);
+            page.put(at, child.firstKey);
             element += ELEMENT_BYTES;
-            at += key.length;
+            at += child.firstKey.length;
         }
-        return pages.write(page);
+        return new Child(firstKey, pages.write(page));
     }
 }
