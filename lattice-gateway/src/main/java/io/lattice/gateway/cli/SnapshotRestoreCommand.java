@@ -4,6 +4,7 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.backup.UnappliedWrites;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -55,7 +56,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             names = "--skip-hash-check",
             description =
                     "Take a file that doesn't end with its SHA-256: a database copied from etcd's"
-                            + " data directory.")
+                            + " data directory. In its place, member/snap/db, it is refused if it lacks writes that are in member/wal.")
     private boolean skipHashCheck;
 
     @Option(
@@ -98,6 +99,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         boolean existed = Files.exists(dataDirectory);
         boolean done = false;
         try (SnapshotFile file = SnapshotFile.open(path)) {
+            boolean mayLackWrites = !file.hasDigest() && !UnappliedWrites.requireNone(file);
             int keyspace = StandaloneManifest.keyspace(tenant);
             String origin = RestoredState.origin(file.digest(!skipHashCheck), keyspace, bump);
             FileTrees.createPrivateDirectory(dataDirectory);
@@ -113,6 +115,9 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                             });
             done = true;
             report(restored, dataDirectory);
+            if (mayLackWrites) {
+                warnOfUncheckedLog();
+            }
         } finally {
             if (!done && !existed) {
                 Files.deleteIfExists(dataDirectory);
@@ -130,6 +135,14 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 restored.leases(),
                 restored.users(),
                 dataDirectory);
+    }
+
+    private void warnOfUncheckedLog() {
+        spec.commandLine()
+                .getErr()
+                .printf(
+                        "lattice: warning: found no write-ahead log beside %s. Unless its etcd was stopped cleanly, the newest acknowledged writes are missing. Keep etcd's directories until you have checked that.%n",
+                        path);
     }
 
     private static void requireEmpty(String option, Path directory) throws IOException {

@@ -21,9 +21,12 @@ final class DataFolder {
             throw OptionException.of(
                     """
                     --data-dir: found the data of an etcd in %1$s; allowed data of Lattice, or none. It was not touched.
-                    To go on with it, in a new directory:
+                    To move the data to Lattice, run etcd on it again, stop all writers, and restore a snapshot into a new directory:
+                        etcdctl snapshot save FILE && lattice snapshot restore FILE --data-dir NEW
+                    Only if etcd was stopped cleanly, with SIGTERM and after its last write, does its database have every write. It can then take the snapshot's place:
                         lattice snapshot restore %1$s/%2$s/db --skip-hash-check --data-dir NEW
-                    With other members: give all of them this one file, of the member that has the newest data.\
+                    An etcd that was killed or crashed has its newest writes only in its log.
+                    Restore the same file on all members, and keep %1$s until the new cluster serves the data.\
                     """
                             .formatted(folder, OF_ETCD));
         }

@@ -193,7 +193,7 @@ class EtcdProgramTest {
         String restore =
                 refused.err()
                         .lines()
-                        .filter(line -> line.contains("lattice snapshot restore"))
+                        .filter(line -> line.contains("--skip-hash-check"))
                         .findFirst()
                         .orElseThrow()
                         .strip()

@@ -2,6 +2,7 @@ package io.lattice.statemachine.backup;
 
 import io.lattice.statemachine.bbolt.BoltException;
 import io.lattice.statemachine.bbolt.BoltFile;
+import io.lattice.statemachine.storage.KeyCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -48,6 +49,15 @@ public final class SnapshotFile implements AutoCloseable {
         return new SnapshotFile(path, database);
     }
 
+    Path path() {
+        return path;
+    }
+
+    /// Whether it ends with a SHA-256, as a snapshot does and a data directory's database doesn't.
+    public boolean hasDigest() throws IOException {
+        return Files.size(path) % SECTOR_BYTES == DIGEST_BYTES;
+    }
+
     BoltFile database() {
         return database;
     }
@@ -58,7 +68,7 @@ public final class SnapshotFile implements AutoCloseable {
     /// @throws BoltException if it should and doesn't
     public byte[] digest(boolean compare) throws IOException {
         long bytes = Files.size(path);
-        boolean hasDigest = bytes % SECTOR_BYTES == DIGEST_BYTES;
+        boolean hasDigest = hasDigest();
         if (compare && !hasDigest) {
             throw new BoltException(
                     "%s doesn't end with a SHA-256: found %d bytes behind its last page; allowed %d (--skip-hash-check takes a database copied from a data directory)"
@@ -105,7 +115,9 @@ public final class SnapshotFile implements AutoCloseable {
     /// @param finished revision of the last compaction that is through, -1 if there is none
     /// @param scheduled revision of the last one that was begun, -1 if there is none
     /// @param storageVersion null before etcd 3.6
-    record Meta(long finished, long scheduled, @Nullable String storageVersion) {
+    /// @param consistentIndex of the last entry of etcd's log that is applied, 0 if there is none
+    record Meta(
+            long finished, long scheduled, @Nullable String storageVersion, long consistentIndex) {
         /// Up to where history is gone or to go.
         long compactRevision() {
             return Math.max(finished, scheduled);
@@ -115,6 +127,7 @@ public final class SnapshotFile implements AutoCloseable {
     Meta meta() throws IOException {
         long[] compactions = {-1, -1};
         @Nullable String[] version = {null};
+        long[] consistentIndex = {0};
         database.read(
                 EtcdSchema.META,
                 (key, value) -> {
@@ -125,12 +138,15 @@ public final class SnapshotFile implements AutoCloseable {
                                 compactions[1] = EtcdSchema.revision(value).main();
                         case EtcdSchema.STORAGE_VERSION ->
                                 version[0] = new String(value, StandardCharsets.UTF_8);
+                        case EtcdSchema.CONSISTENT_INDEX ->
+                                consistentIndex[0] =
+                                        value.length == Long.BYTES ? KeyCodec.getLong(value, 0) : 0;
                         default -> {
-                            // Of etcd's own log and members.
+                            // The term and the members of etcd's Raft group.
                         }
                     }
                 });
-        return new Meta(compactions[0], compactions[1], version[0]);
+        return new Meta(compactions[0], compactions[1], version[0], consistentIndex[0]);
     }
 
     @Override

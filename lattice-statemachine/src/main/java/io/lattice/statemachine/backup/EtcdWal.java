@@ -1,0 +1,109 @@
+package io.lattice.statemachine.backup;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// The write-ahead log of an etcd from 3.4 on: files `SEQUENCE-INDEX.wal`, both numbers in hex, where
+/// the index is that of the first entry in the file. Nothing is ever written to it.
+final class EtcdWal {
+    private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}-[0-7][0-9a-f]{15}\\.wal");
+    private static final int INDEX_FROM = 17;
+    private static final int INDEX_TO = 33;
+
+    // The types of records that matter here.
+    private static final int ENTRY = 2;
+    private static final int SNAPSHOT = 5;
+
+    // The fields of raftpb.Entry and walpb.Snapshot.
+    private static final int ENTRY_TYPE = 1;
+    private static final int ENTRY_INDEX = 3;
+    private static final int ENTRY_DATA = 4;
+    private static final int SNAPSHOT_INDEX = 1;
+
+    /// Oldest first, never empty.
+    private final List<Path> files;
+
+    /// Receives the contents of a log in the order in which they were written.
+    interface Visitor {
+        /// An entry replaces all earlier ones of the same or a higher index. It may not be committed.
+        ///
+        /// @param request an `InternalRaftRequest`; empty for a new leader's entry and for a change
+        ///     of members
+        void entry(long index, ByteString request) throws IOException;
+
+        /// The log may lack the entries up to this index, because a snapshot stands for them.
+        void snapshot(long index);
+    }
+
+    private EtcdWal(List<Path> files) {
+        this.files = files;
+    }
+
+    /// Returns the log in a directory, if there is one.
+    static Optional<EtcdWal> in(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return Optional.empty();
+        }
+        try (Stream<Path> all = Files.list(directory)) {
+            List<Path> files =
+                    all.filter(file -> NAME.matcher(name(file)).matches()).sorted().toList();
+            return files.isEmpty() ? Optional.empty() : Optional.of(new EtcdWal(files));
+        }
+    }
+
+    /// Whether an etcd is running on it: etcd locks the file that it appends to.
+    boolean isInUse() throws IOException {
+        try (FileChannel newest = FileChannel.open(files.getLast(), StandardOpenOption.READ);
+                FileLock lock = newest.tryLock(0, Long.MAX_VALUE, true)) {
+            return lock == null;
+        }
+    }
+
+    /// Reads the files that may have entries from an index on. They may have earlier entries too.
+    ///
+    /// @throws IOException if one of these files is damaged
+    void read(long fromIndex, Visitor visitor) throws IOException {
+        int first = files.size() - 1;
+        while (first > 0 && firstIndex(files.get(first)) > fromIndex) {
+            first--;
+        }
+        // etcd deletes files only behind a snapshot.
+        visitor.snapshot(firstIndex(files.get(first)) - 1);
+        for (int i = first; i < files.size(); i++) {
+            try (WalSegment segment = new WalSegment(files.get(i), i == files.size() - 1)) {
+                for (var item = segment.next(); item != null; item = segment.next()) {
+                    visit(item, visitor);
+                }
+            }
+        }
+    }
+
+    private static void visit(WalSegment.Item item, Visitor visitor) throws IOException {
+        if (item.type() == ENTRY) {
+            ProtoFields entry = ProtoFields.parse(item.data());
+            boolean isRequest = entry.number(ENTRY_TYPE) == 0;
+            visitor.entry(
+                    entry.number(ENTRY_INDEX),
+                    isRequest ? entry.bytes(ENTRY_DATA) : ByteString.EMPTY);
+        } else if (item.type() == SNAPSHOT) {
+            visitor.snapshot(ProtoFields.parse(item.data()).number(SNAPSHOT_INDEX));
+        }
+    }
+
+    private static long firstIndex(Path file) {
+        return Long.parseLong(name(file), INDEX_FROM, INDEX_TO, 16);
+    }
+
+    private static String name(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+}

@@ -1,0 +1,117 @@
+package io.lattice.statemachine.backup;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// Finds writes that an etcd has in its write-ahead log but not in its database `member/snap/db`.
+///
+/// etcd acknowledges a write once it is in the log, and commits its database only every 100 ms or
+/// so. Entries beyond the log's commit index count too, because etcd doesn't sync that index.
+public final class UnappliedWrites {
+    /// The field of `InternalRaftRequest` for etcd's v2 store. A bare v2 request has it too.
+    private static final int V2 = 2;
+
+    /// The fields of `InternalRaftRequest` that change nothing that a restore keeps: id and header,
+    /// reads of keys, users and roles, logins, and the cluster's versions and member attributes.
+    private static final Set<Integer> WITHOUT_DATA =
+            Set.of(1, 100, 3, 1013, 1102, 1106, 1107, 1202, 1012, 1300, 1301, 1302);
+
+    private static final String WAY_OUT =
+            """
+            Nothing was changed. Start etcd on its directory again, take a snapshot with etcdctl snapshot save, and restore that.
+            If etcd cannot run any more and you accept losing these writes, restore a copy of the database that lies in another directory.\
+            """;
+
+    private UnappliedWrites() {}
+
+    /// Checks that a database has all writes of the log in the same data directory.
+    ///
+    /// @return false if there is no such log, so that nothing could be checked
+    /// @throws IOException if the database lacks writes, the log is damaged, or etcd is running
+    public static boolean requireNone(SnapshotFile database) throws IOException {
+        Path path = database.path();
+        // Either the database or a directory above it may be a symbolic link.
+        for (Path place : List.of(path.toAbsolutePath().normalize(), path.toRealPath())) {
+            Path directory = place.resolveSibling("../wal").normalize();
+            Optional<EtcdWal> log =
+                    place.endsWith("snap/db") ? EtcdWal.in(directory) : Optional.empty();
+            if (log.isPresent()) {
+                requireNone(database, log.get(), directory);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void requireNone(SnapshotFile database, EtcdWal log, Path directory)
+            throws IOException {
+        if (log.isInUse()) {
+            throw new IOException(
+                    "%s belongs to an etcd that is running. Restore a snapshot from etcdctl snapshot save, or stop that etcd with SIGTERM first."
+                            .formatted(database.path()));
+        }
+        Tail tail = new Tail(database.meta().consistentIndex());
+        try {
+            log.read(tail.applied + 1, tail);
+        } catch (IOException e) {
+            throw new IOException(
+                    "%s may lack writes that etcd acknowledged, and its log cannot be read: %s.\n%s"
+                            .formatted(database.path(), e.getMessage(), WAY_OUT),
+                    e);
+        }
+        if (tail.hasWrites()) {
+            throw new IOException(
+                    """
+                    %s lacks writes that etcd may have acknowledged: found entries up to index %d in the log %s; \
+                    allowed up to %d, where the database ends. That etcd was killed, crashed, or stopped while its cluster took writes.
+                    %s\
+                    """
+                            .formatted(
+                                    database.path(),
+                                    Math.max(tail.last, tail.snapshot),
+                                    directory,
+                                    tail.applied,
+                                    WAY_OUT));
+        }
+    }
+
+    /// The part of a log beyond what the database has applied.
+    private static final class Tail implements EtcdWal.Visitor {
+        private static final long NONE = Long.MAX_VALUE;
+
+        private final long applied;
+        private long firstWrite = NONE;
+        private long last;
+        private long snapshot;
+
+        Tail(long applied) {
+            this.applied = applied;
+        }
+
+        @Override
+        public void entry(long index, ByteString request) throws IOException {
+            last = index;
+            if (index <= firstWrite) {
+                firstWrite = index > applied && isWrite(request) ? index : NONE;
+            }
+        }
+
+        @Override
+        public void snapshot(long index) {
+            snapshot = Math.max(snapshot, index);
+        }
+
+        boolean hasWrites() {
+            return firstWrite != NONE || snapshot > applied;
+        }
+
+        private static boolean isWrite(ByteString request) throws IOException {
+            Set<Integer> fields = ProtoFields.parse(request).present();
+            return !fields.contains(V2) && !WITHOUT_DATA.containsAll(fields);
+        }
+    }
+}
