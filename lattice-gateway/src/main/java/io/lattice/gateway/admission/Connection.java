@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// Who is at the other end of a connection, and which tenants that is for by the newest manifest. Thread-safe.
 final class Connection {
     private final Function<Tenants, Caller> client;
+    private final boolean administrator;
 
     /// What was settled last. A race costs settling it once more: what is shared is immutable.
     private @Nullable Settled settled;
@@ -14,8 +15,14 @@ final class Connection {
     private record Settled(Tenants tenants, Caller caller) {}
 
     /// @param client finds what a client may use, the same for the same tenants
-    Connection(Function<Tenants, Caller> client) {
+    /// @param administrator whether its certificate is in `admin.identities`
+    Connection(Function<Tenants, Caller> client, boolean administrator) {
         this.client = client;
+        this.administrator = administrator;
+    }
+
+    boolean isAdministrator() {
+        return administrator;
     }
 
     Caller caller(Tenants tenants) {

@@ -3,12 +3,14 @@ package io.lattice.gateway.admission;
 import com.google.protobuf.Any;
 import com.google.protobuf.Duration;
 import com.google.protobuf.MessageLite;
+import com.google.rpc.QuotaFailure;
 import com.google.rpc.RetryInfo;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -16,12 +18,12 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
-import io.lattice.gateway.admission.Tenants.Caller;
 import io.lattice.gateway.wire.LongMessage;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIHostName;
@@ -35,16 +37,21 @@ import org.jspecify.annotations.Nullable;
 /// Who a connection is is settled once, when its handshake is done; which tenants that is for, once for each manifest. A call
 /// only chooses among them. What a call may not use and what doesn't exist are answered alike.
 ///
-/// Every call counts as one request, but those of LeaseKeepAlive, without which a tenant that is over its quota would lose its
-/// leases too. The messages of a Watch stream don't count, nor do the events sent on it: each event is the echo of a write
-/// that counted. Bytes are those of requests and of responses to calls that aren't streams of the client's, but for snapshots: a
-/// tenant that is saved would get nothing else for long.
+/// Every call counts as one request when its head arrives, except LeaseKeepAlive, without which a
+/// tenant that is over its quota would lose its leases too. Bytes are those of the requests and
+/// responses of calls with one request, except snapshots: a tenant that is saved would get nothing
+/// else for long. The messages of a client's streams are paced in `rpc`.
 ///
 /// Thread-safe. Runs on the event loops.
 public final class TenantAdmission extends ServerTransportFilter implements ServerInterceptor {
     /// Names a tenant that the caller may use.
     public static final Metadata.Key<String> TENANT =
             Metadata.Key.of("lattice-tenant", Metadata.ASCII_STRING_MARSHALLER);
+
+    /// Tells the transport which tenant a connection's call belongs to, given the value of
+    /// [#TENANT] or null. The function returns null if the connection may not use that tenant.
+    public static final Attributes.Key<Function<@Nullable String, @Nullable Tenant>> TENANT_OF =
+            Attributes.Key.create("lattice-tenant-of");
 
     private static final Attributes.Key<Connection> CONNECTION =
             Attributes.Key.create("lattice-connection");
@@ -59,6 +66,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final EpochCheck epochs;
     private final PlainText plainText;
     private final boolean anonymous;
+    private final Administration administration;
 
     /// Which tenants a connection without TLS may use.
     public enum PlainText {
@@ -68,13 +76,24 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         NONE
     }
 
+    /// Admits calls of these tenants with the default [Administration].
+    public TenantAdmission(
+            Supplier<Tenants> tenants, EpochCheck epochs, PlainText plainText, boolean anonymous) {
+        this(tenants, epochs, plainText, anonymous, Administration.DEFAULT);
+    }
+
     /// Admits calls of these tenants.
     ///
     /// @param tenants asked anew for each call
     /// @param epochs looks at the routing epoch of each call, before the quota does
     /// @param anonymous whether a client with TLS needs no certificate: then it is as one that no tenant lists
     public TenantAdmission(
-            Supplier<Tenants> tenants, EpochCheck epochs, PlainText plainText, boolean anonymous) {
+            Supplier<Tenants> tenants,
+            EpochCheck epochs,
+            PlainText plainText,
+            boolean anonymous,
+            Administration administration) {
+        this.administration = administration;
         this.tenants = tenants;
         this.epochs = epochs;
         this.plainText = plainText;
@@ -83,30 +102,42 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
 
     @Override
     public Attributes transportReady(Attributes transport) {
-        return transport.toBuilder().set(CONNECTION, connection(transport)).build();
+        Connection connection = connection(transport);
+        return transport.toBuilder()
+                .set(CONNECTION, connection)
+                .set(TENANT_OF, name -> connection.caller(tenants.get()).choose(name))
+                .build();
     }
 
     private Connection connection(Attributes transport) {
         SSLSession session = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         if (session == null) {
-            return new Connection(
-                    switch (plainText) {
-                        case ALL -> Tenants::insecure;
-                        case UNLISTED -> now -> now.certified(Set.of(), null);
-                        case NONE -> Tenants::uncertified;
-                    });
+            return switch (plainText) {
+                case ALL -> new Connection(Tenants::insecure, false);
+                case UNLISTED -> certified(Set.of(), null);
+                case NONE -> uncertified();
+            };
         }
         String serverName = serverName(session);
         try {
             if (session.getPeerCertificates()[0] instanceof X509Certificate certificate) {
-                Set<String> identities = ClientIdentities.of(certificate);
-                return new Connection(now -> now.certified(identities, serverName));
+                return certified(ClientIdentities.of(certificate), serverName);
             }
-            return new Connection(Tenants::uncertified);
+            return uncertified();
         } catch (SSLPeerUnverifiedException e) {
-            return new Connection(
-                    anonymous ? now -> now.certified(Set.of(), serverName) : Tenants::uncertified);
+            return anonymous ? certified(Set.of(), serverName) : uncertified();
         }
+    }
+
+    private Connection certified(Set<String> identities, @Nullable String serverName) {
+        boolean administrator = administration.lists(identities);
+        boolean defaultOpen = administrator || administration.defaultTenantOpen();
+        return new Connection(
+                now -> now.certified(identities, serverName, defaultOpen), administrator);
+    }
+
+    private static Connection uncertified() {
+        return new Connection(Tenants::uncertified, false);
     }
 
     private static @Nullable String serverName(SSLSession session) {
@@ -128,7 +159,8 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
             return next.startCall(call, headers);
         }
         String name = headers.get(TENANT);
-        Tenant tenant = callerOf(call).choose(name);
+        Tenants now = tenants.get();
+        Tenant tenant = choose(call, name, now);
         if (tenant == null) {
             return refuse(call, denied(name).asRuntimeException());
         }
@@ -136,17 +168,17 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         if (outdated != null) {
             return refuse(call, outdated);
         }
-        Status unserved = tenant.refusal();
+        Status unserved = refusal(call, tenant, now);
         if (unserved != null) {
             return refuse(call, unserved.asRuntimeException());
         }
         TenantMeter meter = tenant.meter();
         boolean counts = !UNCOUNTED.contains(method.getFullMethodName());
         boolean unary = method.getType().clientSendsOneMessage();
-        if (counts && !unary) {
+        if (counts) {
             long waitNanos = meter.admit(0);
             if (waitNanos > 0) {
-                return refuse(call, overQuota(waitNanos));
+                return refuse(call, overQuota(tenant, waitNanos));
             }
         }
         boolean countsBytes =
@@ -159,7 +191,12 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         Context outer = context.attach();
         try {
             ServerCall.Listener<Q> service = next.startCall(counted, headers);
-            return new Listener<>(service, call, context, counts && unary ? meter : null);
+            return new Listener<>(
+                    service,
+                    call,
+                    context,
+                    countsBytes ? meter : null,
+                    access(call, name, tenant, now));
         } finally {
             context.detach(outer);
         }
@@ -167,16 +204,61 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
 
     /// The name of the tenant that a call belongs to, null if it has none or may not use the one that it names.
     public @Nullable String tenantName(ServerCall<?, ?> call, Metadata headers) {
-        Tenant tenant = callerOf(call).choose(headers.get(TENANT));
+        Tenant tenant = choose(call, headers.get(TENANT), tenants.get());
         return tenant == null ? null : tenant.name();
     }
 
-    private Caller callerOf(ServerCall<?, ?> call) {
-        Connection connection =
-                Objects.requireNonNull(
-                        call.getAttributes().get(CONNECTION),
-                        "a call of a connection that was not let in");
-        return connection.caller(tenants.get());
+    /// Returns a check of whether the call that is beginning on this thread has lost its tenant. The
+    /// check returns the status to end the call with, or null while the call may go on.
+    public Supplier<@Nullable Status> access(ServerCall<?, ?> call, Metadata headers) {
+        return access(call, headers.get(TENANT), Tenant.current(), null);
+    }
+
+    /// @param admittedBy the tenants that need no further check
+    private Supplier<@Nullable Status> access(
+            ServerCall<?, ?> call,
+            @Nullable String name,
+            Tenant admitted,
+            @Nullable Tenants admittedBy) {
+        return () -> {
+            Tenants now = tenants.get();
+            if (now == admittedBy) {
+                return null;
+            }
+            Tenant tenant = choose(call, name == null ? admitted.name() : name, now);
+            if (tenant == null) {
+                return denied(admitted.name());
+            }
+            return tenant.group().equals(admitted.group())
+                    ? refusal(call, tenant, now)
+                    : admitted.elsewhere();
+        };
+    }
+
+    /// Administrators may name any tenant in the calls that are theirs, since a call reaches a group
+    /// and a keyspace only through a tenant.
+    private static @Nullable Tenant choose(
+            ServerCall<?, ?> call, @Nullable String name, Tenants now) {
+        Connection connection = connectionOf(call);
+        return name != null && connection.isAdministrator() && isAdministration(call)
+                ? now.named(name)
+                : connection.caller(now).choose(name);
+    }
+
+    private @Nullable Status refusal(ServerCall<?, ?> call, Tenant tenant, Tenants now) {
+        Status inactive = tenant.refusal();
+        return inactive == null && isAdministration(call)
+                ? administration.refusal(connectionOf(call).isAdministrator(), tenant, now)
+                : inactive;
+    }
+
+    private static boolean isAdministration(ServerCall<?, ?> call) {
+        return Administration.covers(call.getMethodDescriptor().getFullMethodName());
+    }
+
+    private static Connection connectionOf(ServerCall<?, ?> call) {
+        return Objects.requireNonNull(
+                call.getAttributes().get(CONNECTION), "a call of a connection that was not let in");
     }
 
     private static Status denied(@Nullable String name) {
@@ -194,8 +276,16 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return new ServerCall.Listener<>() {};
     }
 
-    /// etcd's words, with the time to wait in the details.
-    private static StatusRuntimeException overQuota(long waitNanos) {
+    /// Clients match etcd's exact text, so the time to wait and the keys are in the details.
+    private static StatusRuntimeException overQuota(Tenant tenant, long waitNanos) {
+        QuotaFailure.Violation.Builder rate =
+                QuotaFailure.Violation.newBuilder()
+                        .setSubject("tenant:" + tenant.name())
+                        .setDescription(
+                                "allowed %d requests (qps_limit) and %d bytes (bytes_limit) a second; 0 is unlimited"
+                                        .formatted(
+                                                tenant.quota().requestsPerSecond(),
+                                                tenant.quota().bytesPerSecond()));
         Duration delay =
                 Duration.newBuilder()
                         .setSeconds(TimeUnit.NANOSECONDS.toSeconds(waitNanos))
@@ -206,6 +296,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                         .setCode(Status.Code.RESOURCE_EXHAUSTED.value())
                         .setMessage("etcdserver: too many requests")
                         .addDetails(Any.pack(RetryInfo.newBuilder().setRetryDelay(delay).build()))
+                        .addDetails(Any.pack(QuotaFailure.newBuilder().addViolations(rate).build()))
                         .build());
     }
 
@@ -233,30 +324,46 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         };
     }
 
-    /// Has the service take the call with its tenant, and ends a call that is over quota.
+    /// Has the service take the call with its tenant, and counts the bytes of its request.
     private static final class Listener<Q> extends RefusableListener<Q> {
         private final ServerCall<Q, ?> call;
         private final @Nullable TenantMeter meter;
+        private final Supplier<@Nullable Status> access;
 
-        /// @param meter takes the request in; null if it needs no leave
+        /// @param meter null if the bytes don't count
         Listener(
                 ServerCall.Listener<Q> service,
                 ServerCall<Q, ?> call,
                 Context context,
-                @Nullable TenantMeter meter) {
+                @Nullable TenantMeter meter,
+                Supplier<@Nullable Status> access) {
             super(service, context);
             this.call = call;
             this.meter = meter;
+            this.access = access;
         }
 
         @Override
         public void onMessage(Q message) {
-            long waitNanos = meter == null ? 0 : meter.admit(size(message));
-            if (waitNanos > 0) {
-                refuse();
-                var _ = TenantAdmission.refuse(call, overQuota(waitNanos));
+            if (meter != null) {
+                meter.used(size(message));
+            }
+            super.onMessage(message);
+        }
+
+        /// A client can complete a request long after its head was admitted.
+        @Override
+        public void onHalfClose() {
+            Status lost =
+                    call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY
+                                    && !isRefused()
+                            ? access.get()
+                            : null;
+            if (lost == null) {
+                super.onHalfClose();
             } else {
-                super.onMessage(message);
+                refuse();
+                call.close(lost, new Metadata());
             }
         }
     }

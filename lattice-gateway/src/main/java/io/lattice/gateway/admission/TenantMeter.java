@@ -16,8 +16,15 @@ import org.jspecify.annotations.Nullable;
 public final class TenantMeter {
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
+    /// Per second. Clients renew after a third of the TTL, and the shortest usual TTL is 2 s.
+    private static final int KEEPALIVES_PER_LEASE = 2;
+
     private final @Nullable Bucket requests;
     private final @Nullable Bucket bytes;
+
+    /// Holds nanoseconds, because the rate of keepalives changes with the number of leases.
+    private final @Nullable Bucket keepAlives;
+
     private final QuotaPolicy quota;
     private final LongAdder throttled;
 
@@ -30,6 +37,7 @@ public final class TenantMeter {
         this.throttled = throttled;
         this.requests = bucket(quota.requestsPerSecond());
         this.bytes = bucket(quota.bytesPerSecond());
+        this.keepAlives = requests == null ? null : bucket(PERIOD.toNanos());
     }
 
     /// The meter by a policy that may be another one. If it is, buckets begin anew; what was refused counts on.
@@ -65,6 +73,44 @@ public final class TenantMeter {
         }
         used(size);
         return 0;
+    }
+
+    /// Returns whether the tenant has a rate of requests or of bytes.
+    public boolean isLimited() {
+        return requests != null || bytes != null;
+    }
+
+    /// Counts a message of a watch stream as a request. The stream pays its debt by [#pauseNanos].
+    public void countMessage(int size) {
+        if (requests != null) {
+            var _ = requests.consumeIgnoringRateLimits(1);
+        }
+        used(size);
+    }
+
+    /// Returns how long watch streams have to wait before they read their next message.
+    public long pauseNanos() {
+        return Math.max(debtNanos(requests), debtNanos(bytes));
+    }
+
+    /// Counts a keepalive. Keepalives have a rate of their own, so that a tenant that is over its
+    /// quota does not lose its leases.
+    ///
+    /// @param leases how many the tenant has
+    public void countKeepAlive(long leases) {
+        if (keepAlives != null) {
+            long perSecond = quota.requestsPerSecond() + KEEPALIVES_PER_LEASE * leases;
+            var _ = keepAlives.consumeIgnoringRateLimits(Math.max(1, PERIOD.toNanos() / perSecond));
+        }
+    }
+
+    /// Returns how long keepalive streams have to wait before they read further messages.
+    public long keepAlivePauseNanos() {
+        return debtNanos(keepAlives);
+    }
+
+    private static long debtNanos(@Nullable Bucket bucket) {
+        return bucket == null ? 0 : bucket.estimateAbilityToConsume(1).getNanosToWaitForRefill();
     }
 
     /// Whether bytes count.

@@ -16,6 +16,7 @@ public final class Tenants {
     private final Map<String, Map<String, Tenant>> byIdentity = new HashMap<>();
     private final Map<String, Tenant> byServerName = new HashMap<>();
     private final Map<Integer, Tenant> byKeyspace = new HashMap<>();
+    private final Map<String, Integer> countByGroup = new HashMap<>();
     private final @Nullable Tenant defaultTenant;
 
     /// @param defaultTenant the tenant of calls that name none, if the manifest has it
@@ -37,6 +38,7 @@ public final class Tenants {
                                     entry.group(),
                                     meter(name, entry, before));
                     byName.put(name, tenant);
+                    countByGroup.merge(tenant.group(), 1, Integer::sum);
                     byKeyspace.put(tenant.keyspace(), tenant);
                     for (String identity : entry.access().identities()) {
                         byIdentity
@@ -58,6 +60,21 @@ public final class Tenants {
     /// All that a group holds, by name.
     public List<Tenant> of(String group) {
         return byName.values().stream().filter(tenant -> tenant.group().equals(group)).toList();
+    }
+
+    /// Returns whether a group holds more than one tenant.
+    public boolean isShared(String group) {
+        return countByGroup.getOrDefault(group, 0) > 1;
+    }
+
+    /// Returns how many tenants there are.
+    int count() {
+        return byName.size();
+    }
+
+    /// Returns the tenant with this name, or null if there is none.
+    @Nullable Tenant named(String name) {
+        return byName.get(name);
     }
 
     /// The one of calls that name none; null if the manifest doesn't have it.
@@ -89,7 +106,8 @@ public final class Tenants {
     ///
     /// @param identities the certificate's
     /// @param serverName what the client calls this server, null if nothing
-    Caller certified(Set<String> identities, @Nullable String serverName) {
+    /// @param defaultOpen whether it may use the default tenant if no tenant lists it
+    Caller certified(Set<String> identities, @Nullable String serverName, boolean defaultOpen) {
         Map<String, Tenant> permitted = new TreeMap<>();
         for (String identity : identities) {
             permitted.putAll(byIdentity.getOrDefault(identity, Map.of()));
@@ -97,13 +115,15 @@ public final class Tenants {
         Tenant named =
                 serverName == null ? null : byServerName.get(serverName.toLowerCase(Locale.ROOT));
         if (permitted.isEmpty()) {
-            if (defaultTenant != null) {
-                permitted.put(defaultTenant.name(), defaultTenant);
+            Tenant fallback = defaultOpen ? defaultTenant : null;
+            Tenant chosen = named == null || named.equals(defaultTenant) ? fallback : named;
+            if (fallback != null) {
+                permitted.put(fallback.name(), fallback);
             }
-            if (named != null) {
-                permitted.put(named.name(), named);
+            if (chosen != null) {
+                permitted.put(chosen.name(), chosen);
             }
-            return new Caller(permitted, named != null ? named : defaultTenant);
+            return new Caller(permitted, chosen);
         }
         return new Caller(permitted, unnamed(permitted, named));
     }

@@ -41,6 +41,9 @@ final class ConfigAssembler {
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
     private static final String FALLBACK_NODE_ID = "localhost";
 
+    /// By default. More threads than this wait for the disk.
+    private static final int STORE_THREADS_MAX = 16;
+
     private final Settings settings;
     private final TlsAssembler tls;
 
@@ -255,20 +258,29 @@ final class ConfigAssembler {
                 new Limits(
                         settings.getOrDefault(ConfigKeys.LIMITS_REQUEST_BYTES),
                         settings.getOrDefault(ConfigKeys.LIMITS_TXN_OPS),
+                        orElse(settings.get(ConfigKeys.LIMITS_TXN_WORK), 0L),
+                        settings.getOrDefault(ConfigKeys.LIMITS_TXN_WORK_PER_SECOND),
                         settings.getOrDefault(ConfigKeys.LIMITS_REQUEST_TIMEOUT),
                         settings.getOrDefault(ConfigKeys.LIMITS_BACKEND_QUOTA),
                         settings.getOrDefault(ConfigKeys.LIMITS_WATCH_PROGRESS_INTERVAL),
-                        settings.getOrDefault(ConfigKeys.LIMITS_GROUPS)),
+                        settings.getOrDefault(ConfigKeys.LIMITS_GROUPS),
+                        orElse(settings.get(ConfigKeys.LIMITS_STORE_THREADS), storeThreads()),
+                        Capacity.of(settings)),
                 new Admin(
                         settings.getOrDefault(ConfigKeys.ADMIN_DRAIN_TIMEOUT),
                         settings.getOrDefault(ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT),
-                        settings.getOrDefault(ConfigKeys.ADMIN_STRICT_RECONFIG_CHECK)),
+                        settings.getOrDefault(ConfigKeys.ADMIN_STRICT_RECONFIG_CHECK),
+                        orElse(settings.get(ConfigKeys.ADMIN_IDENTITIES), List.of())),
                 new Auth(
                         settings.getOrDefault(ConfigKeys.AUTH_TOKEN),
                         settings.getOrDefault(ConfigKeys.AUTH_TOKEN_TTL),
                         settings.getOrDefault(ConfigKeys.AUTH_BCRYPT_COST),
                         settings.getOrDefault(ConfigKeys.AUTH_CERTIFICATE_USERS),
                         tokenKeys()));
+    }
+
+    private static int storeThreads() {
+        return Math.clamp(Runtime.getRuntime().availableProcessors(), 2, STORE_THREADS_MAX);
     }
 
     /// Null unless tokens are signed.

@@ -13,6 +13,7 @@ import io.lattice.gateway.security.SignMethod;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -39,6 +40,12 @@ final class ConfigKeys {
             ValueType.text(
                     Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,254}"),
                     "1 to 255 letters, digits, '.', '_' or '-', the first a letter or digit");
+
+    /// A common name or subject alternative name of a certificate.
+    static final ValueType<String> IDENTITY =
+            ValueType.text(
+                    Pattern.compile("\\S(.{0,253}\\S)?"),
+                    "1 to 255 characters, none but inner ones blank");
 
     static final ConfigKey<ControlPlaneMode> CONTROL_PLANE_MODE =
             ConfigKey.withDefault(
@@ -177,6 +184,8 @@ final class ConfigKeys {
 
     static final ConfigKey<String> TENANTS_DEFAULT_TENANT =
             ConfigKey.withDefault("tenants.default_tenant", NAME, "default");
+    static final ConfigKey<Boolean> TENANTS_DEFAULT_OPEN =
+            ConfigKey.withDefault("tenants.default_tenant_open", ValueType.bool(), true);
     static final ConfigKey<Long> TENANTS_QPS_LIMIT =
             ConfigKey.optional("tenants.default_qps_limit", ValueType.integer(1, 1_000_000_000));
     static final ConfigKey<Long> TENANTS_BYTES_LIMIT =
@@ -327,6 +336,11 @@ final class ConfigKeys {
     static final ConfigKey<Integer> LIMITS_TXN_OPS =
             ConfigKey.withDefault(
                     "limits.txn_ops", ValueType.int32(1, LatticeConfig.TXN_OPS_MAX), 128);
+    static final ConfigKey<Long> LIMITS_TXN_WORK =
+            ConfigKey.optional("limits.txn_work", ValueType.integer(10_000, 1_000_000_000));
+    static final ConfigKey<Long> LIMITS_TXN_WORK_PER_SECOND =
+            ConfigKey.withDefault(
+                    "limits.txn_work_per_second", ValueType.integer(0, 1_000_000_000), 25_000L);
     static final ConfigKey<Duration> LIMITS_REQUEST_TIMEOUT =
             ConfigKey.withDefault(
                     "limits.request_timeout_ms",
@@ -342,6 +356,8 @@ final class ConfigKeys {
                     Duration.ofMinutes(10));
     static final ConfigKey<Integer> LIMITS_GROUPS =
             ConfigKey.withDefault("limits.groups_max", ValueType.int32(1, 10_000), 256);
+    static final ConfigKey<Integer> LIMITS_STORE_THREADS =
+            ConfigKey.optional("limits.store_threads", ValueType.int32(2, 256));
 
     static final ConfigKey<Duration> ADMIN_DRAIN_TIMEOUT =
             ConfigKey.withDefault(
@@ -353,10 +369,12 @@ final class ConfigKeys {
                     Duration.ofSeconds(20));
     static final ConfigKey<Boolean> ADMIN_STRICT_RECONFIG_CHECK =
             ConfigKey.withDefault("admin.strict_reconfig_check", ValueType.bool(), true);
+    static final ConfigKey<List<String>> ADMIN_IDENTITIES =
+            ConfigKey.optional("admin.identities", ValueType.someOf(IDENTITY));
 
-    /// All keys in the order of the reference file.
+    /// All keys: those above in the order of the reference file, then those of each [Limit].
     static final List<ConfigKey<?>> ALL =
-            List.of(
+            withLimits(
                     CONTROL_PLANE_MODE,
                     CONTROL_PLANE_ENDPOINTS,
                     CONTROL_PLANE_TLS_CHAIN,
@@ -404,6 +422,7 @@ final class ConfigKeys {
                     PATHS_DATA_DIR,
                     PATHS_WAL_DIR,
                     TENANTS_DEFAULT_TENANT,
+                    TENANTS_DEFAULT_OPEN,
                     TENANTS_QPS_LIMIT,
                     TENANTS_BYTES_LIMIT,
                     TENANTS_SPACE_RECOVERY,
@@ -446,13 +465,24 @@ final class ConfigKeys {
                     BATCHING_QUEUE_CAPACITY,
                     LIMITS_REQUEST_BYTES,
                     LIMITS_TXN_OPS,
+                    LIMITS_TXN_WORK,
+                    LIMITS_TXN_WORK_PER_SECOND,
                     LIMITS_REQUEST_TIMEOUT,
                     LIMITS_BACKEND_QUOTA,
                     LIMITS_WATCH_PROGRESS_INTERVAL,
                     LIMITS_GROUPS,
+                    LIMITS_STORE_THREADS,
                     ADMIN_DRAIN_TIMEOUT,
                     ADMIN_SHUTDOWN_TIMEOUT,
-                    ADMIN_STRICT_RECONFIG_CHECK);
+                    ADMIN_STRICT_RECONFIG_CHECK,
+                    ADMIN_IDENTITIES);
 
     private ConfigKeys() {}
+
+    private static List<ConfigKey<?>> withLimits(ConfigKey<?>... keys) {
+        List<ConfigKey<?>> all = new ArrayList<>(List.of(keys));
+        all.addAll(Limit.keysIn(Capacity.TENANTS_SECTION));
+        all.addAll(Limit.keysIn(Capacity.NODE_SECTION));
+        return List.copyOf(all);
+    }
 }

@@ -61,6 +61,7 @@ final class ConfigRules {
             rules.quorum(storage, cluster);
         }
         rules.plainBinds(grpc);
+        rules.certifiedAccess(grpc, tenants, tuning.admin());
         rules.metricsUrls(grpc, telemetry);
         rules.ports(cluster, grpc, telemetry);
         rules.paths(storage.paths());
@@ -222,6 +223,30 @@ final class ConfigRules {
                         ConfigKeys.TELEMETRY_METRICS_URLS,
                         ConfigKeys.GRPC_INSECURE);
             }
+        }
+    }
+
+    /// Keys that go by client certificates would lock everybody out, or nobody, without them.
+    private void certifiedAccess(GrpcListener grpc, Tenants tenants, LatticeConfig.Admin admin) {
+        if (!grpc.insecure()
+                && grpc.clientCertificates() != LatticeConfig.ClientCertificates.NONE) {
+            return;
+        }
+        if (!admin.identities().isEmpty()) {
+            add(
+                    admin.identities() + " on a port without client certificates",
+                    "nothing, or a port with TLS that asks for client certificates",
+                    ConfigKeys.ADMIN_IDENTITIES,
+                    ConfigKeys.GRPC_INSECURE,
+                    ConfigKeys.GRPC_CLIENT_CERTIFICATES);
+        }
+        if (!tenants.defaultTenantOpen()) {
+            add(
+                    "false on a port without client certificates",
+                    "true, or a port with TLS that asks for client certificates",
+                    ConfigKeys.TENANTS_DEFAULT_OPEN,
+                    ConfigKeys.GRPC_INSECURE,
+                    ConfigKeys.GRPC_CLIENT_CERTIFICATES);
         }
     }
 

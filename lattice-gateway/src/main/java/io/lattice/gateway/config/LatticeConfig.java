@@ -262,6 +262,7 @@ public record LatticeConfig(
 
     /// Section `tenants`: what holds for a tenant that its manifest says nothing else about.
     ///
+    /// @param defaultTenantOpen whether clients that no tenant lists may use the default tenant
     /// @param qpsLimit requests per second; null: unlimited
     /// @param bytesLimit bytes per second; null: unlimited
     /// @param leaseTtlDefault TTL of a lease that is asked for with TTL 0
@@ -270,6 +271,7 @@ public record LatticeConfig(
     /// @param tenants all tenants by name, the default one among them, each with what holds for it
     public record Tenants(
             String defaultTenant,
+            boolean defaultTenantOpen,
             @Nullable Long qpsLimit,
             @Nullable Long bytesLimit,
             Duration leaseTtlDefault,
@@ -395,24 +397,37 @@ public record LatticeConfig(
     ///
     /// @param requestBytes encoded size of one replicated request
     /// @param txnOps operations in one transaction
+    /// @param txnWork the work that one write may take to apply; 0: by the tenants of its group
+    /// @param txnWorkPerSecond the work that a tenant's expensive writes may take; 0: unlimited
     /// @param requestTimeout how long a request without its own deadline may take
     /// @param backendQuotaBytes size of the store that Status reports as its quota; 0: unlimited
     /// @param watchProgressInterval how often a watcher that wants to is told that nothing happened
     /// @param groupsMax Raft groups that this node opens
+    /// @param storeThreads RocksDB's threads for flushes and compactions, for all groups together
+    /// @param capacity what clients may make the node keep
     public record Limits(
             int requestBytes,
             int txnOps,
+            long txnWork,
+            long txnWorkPerSecond,
             Duration requestTimeout,
             long backendQuotaBytes,
             Duration watchProgressInterval,
-            int groupsMax) {
+            int groupsMax,
+            int storeThreads,
+            Capacity capacity) {
         public Limits {
             ConfigKeys.LIMITS_REQUEST_BYTES.require(requestBytes);
             ConfigKeys.LIMITS_TXN_OPS.require(txnOps);
+            if (txnWork != 0) {
+                ConfigKeys.LIMITS_TXN_WORK.require(txnWork);
+            }
+            ConfigKeys.LIMITS_TXN_WORK_PER_SECOND.require(txnWorkPerSecond);
             ConfigKeys.LIMITS_REQUEST_TIMEOUT.require(requestTimeout);
             ConfigKeys.LIMITS_BACKEND_QUOTA.require(backendQuotaBytes);
             ConfigKeys.LIMITS_WATCH_PROGRESS_INTERVAL.require(watchProgressInterval);
             ConfigKeys.LIMITS_GROUPS.require(groupsMax);
+            ConfigKeys.LIMITS_STORE_THREADS.require(storeThreads);
         }
     }
 
@@ -421,11 +436,20 @@ public record LatticeConfig(
     /// @param drainTimeout how long a stopping node lets requests in flight finish
     /// @param shutdownTimeout how long a clean stop may take in all; the process ends after that
     /// @param strictReconfigCheck whether members are changed only while enough of them have answered for a while
+    /// @param identities the certificates that may do what concerns all tenants; if there are none,
+    ///     the clients of the default tenant may
     public record Admin(
-            Duration drainTimeout, Duration shutdownTimeout, boolean strictReconfigCheck) {
+            Duration drainTimeout,
+            Duration shutdownTimeout,
+            boolean strictReconfigCheck,
+            List<String> identities) {
         public Admin {
             ConfigKeys.ADMIN_DRAIN_TIMEOUT.require(drainTimeout);
             ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT.require(shutdownTimeout);
+            identities = List.copyOf(identities);
+            if (!identities.isEmpty()) {
+                ConfigKeys.ADMIN_IDENTITIES.require(identities);
+            }
         }
     }
 

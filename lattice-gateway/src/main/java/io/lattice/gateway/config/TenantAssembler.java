@@ -29,6 +29,7 @@ final class TenantAssembler {
         settings.tenants().forEach(name -> tenants.put(name, tenant(name)));
         return new Tenants(
                 defaultTenant,
+                settings.getOrDefault(ConfigKeys.TENANTS_DEFAULT_OPEN),
                 settings.get(ConfigKeys.TENANTS_QPS_LIMIT),
                 settings.get(ConfigKeys.TENANTS_BYTES_LIMIT),
                 settings.getOrDefault(ConfigKeys.TENANTS_LEASE_TTL_DEFAULT),

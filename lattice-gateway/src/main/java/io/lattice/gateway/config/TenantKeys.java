@@ -4,6 +4,7 @@ import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The keys of one tenant's table, `[tenants.tenant.NAME]`, with `*` for the name. Only the file has them: environment and
 /// command line set no tenant's keys.
@@ -13,16 +14,13 @@ final class TenantKeys {
 
     private static final String ANY = "*";
 
-    private static final ValueType<String> IDENTITY =
-            ValueType.text(
-                    Pattern.compile("\\S(.{0,253}\\S)?"),
-                    "1 to 255 characters, none but inner ones blank");
     private static final ValueType<String> SERVER_NAME =
             ValueType.text(
                     Pattern.compile("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?"),
                     "a host name in lower case");
 
-    static final ConfigKey<List<String>> IDENTITIES = optional("identities", list(IDENTITY));
+    static final ConfigKey<List<String>> IDENTITIES =
+            optional("identities", list(ConfigKeys.IDENTITY));
     static final ConfigKey<List<String>> SERVER_NAMES = optional("server_names", list(SERVER_NAME));
     static final ConfigKey<Long> QPS_LIMIT =
             optional("qps_limit", ValueType.integer(0, 1_000_000_000));
@@ -45,18 +43,21 @@ final class TenantKeys {
 
     /// All of them.
     static final List<ConfigKey<?>> ALL =
-            List.of(
-                    IDENTITIES,
-                    SERVER_NAMES,
-                    QPS_LIMIT,
-                    BYTES_LIMIT,
-                    BACKEND_QUOTA,
-                    SPACE_RECOVERY,
-                    COMPACTION_MODE,
-                    COMPACTION_RETENTION,
-                    LEASE_TTL_MIN,
-                    LEASE_TTL_DEFAULT,
-                    LEASE_TTL_MAX);
+            Stream.<ConfigKey<?>>concat(
+                            Stream.of(
+                                    IDENTITIES,
+                                    SERVER_NAMES,
+                                    QPS_LIMIT,
+                                    BYTES_LIMIT,
+                                    BACKEND_QUOTA,
+                                    SPACE_RECOVERY,
+                                    COMPACTION_MODE,
+                                    COMPACTION_RETENTION,
+                                    LEASE_TTL_MIN,
+                                    LEASE_TTL_DEFAULT,
+                                    LEASE_TTL_MAX),
+                            Limit.keysIn(SECTION + "." + ANY).stream())
+                    .toList();
 
     private TenantKeys() {}
 

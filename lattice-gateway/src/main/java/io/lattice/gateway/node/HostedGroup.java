@@ -90,11 +90,14 @@ final class HostedGroup {
             Passwords passwords,
             ScheduledExecutorService looks,
             BiConsumer<String, Throwable> fatal) {
-        RequestLimits limits() {
+        RequestLimits limits(String group) {
             return new RequestLimits(
                     config.limits().requestBytes(),
                     config.limits().txnOps(),
-                    config.limits().requestTimeout());
+                    config.limits().requestTimeout(),
+                    config.limits().txnWork(),
+                    config.limits().txnWorkPerSecond(),
+                    () -> tenants.get().isShared(group));
         }
     }
 
@@ -104,8 +107,8 @@ final class HostedGroup {
         this.raft = member.node();
         LatticeConfig config = node.config();
         this.standalone = config.controlPlane().mode() == ControlPlaneMode.STANDALONE;
-        RequestLimits limits = node.limits();
         String name = placement.group();
+        RequestLimits limits = node.limits(name);
         Headers headers =
                 new Headers(
                         RaftMapping.clusterId(config, placement),

@@ -5,6 +5,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.routing.RoutingTable;
+import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.LiveTenants;
@@ -43,6 +44,7 @@ import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -141,7 +143,9 @@ public final class LatticeNode {
                         RaftMapping.settings(config, placements, peerTls),
                         open ->
                                 StoreOptions.shared(
-                                        Math.max(open, placements.size()), files.tables()),
+                                        Math.max(open, placements.size()),
+                                        files.tables(),
+                                        config.limits().storeThreads()),
                         config.raft().snapshotThresholdEntries(),
                         LatticeNode::fatal);
         this.groups =
@@ -197,7 +201,10 @@ public final class LatticeNode {
                                         : config.grpc().plainBinds().isEmpty()
                                                 ? TenantAdmission.PlainText.NONE
                                                 : TenantAdmission.PlainText.UNLISTED,
-                                clientTls != null && !clientTls.needsCertificate()),
+                                clientTls != null && !clientTls.needsCertificate(),
+                                new Administration(
+                                        Set.copyOf(config.admin().identities()),
+                                        config.tenants().defaultTenantOpen())),
                         endpoints);
         status.serving(true);
         certificates.start();
@@ -359,7 +366,11 @@ public final class LatticeNode {
     /// As many as are configured, if files are left for log and store then.
     private int connectionsMax() {
         int stores = Math.max(1, groups.all().size());
-        int tables = stores * StoreOptions.shared(stores, files.tables()).maxOpenFiles();
+        int tables =
+                stores
+                        * StoreOptions.shared(
+                                        stores, files.tables(), config.limits().storeThreads())
+                                .maxOpenFiles();
         int possible = files.clients(OpenFiles.openNow(), tables);
         int configured = config.grpc().maxConnections();
         if (possible < configured) {

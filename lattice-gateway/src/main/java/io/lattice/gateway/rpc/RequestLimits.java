@@ -1,13 +1,23 @@
 package io.lattice.gateway.rpc;
 
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /// Bounds of a single request.
 ///
 /// @param requestBytes encoded size of the replicated request, bytes
 /// @param txnOps operations of a txn
 /// @param timeout how long a request may wait for consensus
-public record RequestLimits(int requestBytes, int txnOps, Duration timeout) {
+/// @param txnWork the work that one write may take to apply; 0: by the tenants of the group
+/// @param txnWorkPerSecond the work that a tenant's expensive writes may take; 0: unlimited
+/// @param sharedGroup tells whether the group holds more than one tenant
+public record RequestLimits(
+        int requestBytes,
+        int txnOps,
+        Duration timeout,
+        long txnWork,
+        long txnWorkPerSecond,
+        BooleanSupplier sharedGroup) {
     /// What etcd's replicated form adds to a request: its own header with a request id, and the field around it.
     private static final int ENVELOPE_BYTES = 19;
 

@@ -49,7 +49,8 @@ class LiveTenantsTest {
 
     @Test
     void aConnectionIsSettledAnewForEachManifest() {
-        Connection connection = new Connection(now -> now.certified(Set.of("acme-client"), null));
+        Connection connection =
+                new Connection(now -> now.certified(Set.of("acme-client"), null, true), false);
         assertThat(connection.caller(tenants.get()).choose(null)).isSameAs(acme());
         assertThat(connection.caller(tenants.get())).isSameAs(connection.caller(tenants.get()));
 
@@ -108,7 +109,7 @@ class LiveTenantsTest {
     void withoutADefaultTenantUnnamedCallsHaveNone() {
         assertThat(tenants.get().defaultTenant()).isNull();
         assertThat(tenants.get().routingEpoch()).isEqualTo(1);
-        assertThat(tenants.get().certified(Set.of("stranger"), null).choose(null)).isNull();
+        assertThat(tenants.get().certified(Set.of("stranger"), null, true).choose(null)).isNull();
 
         change(manifest(Map.of()));
         assertThat(tenants.get().routingEpoch()).isZero();

@@ -32,7 +32,7 @@ class TenantsTest {
 
     @Test
     void identityComesBeforeServerNameAndMetadata() {
-        Caller caller = tenants.certified(Set.of("acme-client"), "blue.test");
+        Caller caller = tenants.certified(Set.of("acme-client"), "blue.test", true);
 
         assertThat(chosen(caller, null)).isEqualTo("acme");
         assertThat(chosen(caller, "acme")).isEqualTo("acme");
@@ -43,18 +43,21 @@ class TenantsTest {
 
     @Test
     void serverNameDecidesForIdentitiesThatStandWithNoTenant() {
-        assertThat(chosen(tenants.certified(Set.of("x"), "BLUE.test"), null)).isEqualTo("blue");
-        assertThat(chosen(tenants.certified(Set.of("x"), "other.test"), null)).isEqualTo("default");
-        assertThat(chosen(tenants.certified(Set.of("x"), null), null)).isEqualTo("default");
-        assertThat(chosen(tenants.certified(Set.of("x"), null), "blue")).isNull();
+        assertThat(chosen(tenants.certified(Set.of("x"), "BLUE.test", true), null))
+                .isEqualTo("blue");
+        assertThat(chosen(tenants.certified(Set.of("x"), "other.test", true), null))
+                .isEqualTo("default");
+        assertThat(chosen(tenants.certified(Set.of("x"), null, true), null)).isEqualTo("default");
+        assertThat(chosen(tenants.certified(Set.of("x"), null, true), "blue")).isNull();
     }
 
     @Test
     void identityOfSeveralTenantsIsToldApartByServerNameOrMetadata() {
-        assertThat(chosen(tenants.certified(Set.of("both"), null), null)).isNull();
-        assertThat(chosen(tenants.certified(Set.of("both"), null), "acme")).isEqualTo("acme");
-        assertThat(chosen(tenants.certified(Set.of("both"), "blue.test"), null)).isEqualTo("blue");
-        assertThat(chosen(tenants.certified(Set.of("both"), null), "default")).isNull();
+        assertThat(chosen(tenants.certified(Set.of("both"), null, true), null)).isNull();
+        assertThat(chosen(tenants.certified(Set.of("both"), null, true), "acme")).isEqualTo("acme");
+        assertThat(chosen(tenants.certified(Set.of("both"), "blue.test", true), null))
+                .isEqualTo("blue");
+        assertThat(chosen(tenants.certified(Set.of("both"), null, true), "default")).isNull();
     }
 
     @Test

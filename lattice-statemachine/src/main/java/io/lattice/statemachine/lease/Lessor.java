@@ -15,6 +15,7 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// A lease that has ended exists, as in etcd, until it is revoked: ticks revoke a bounded number each. A renewal that finds it
 /// before that revokes it.
 ///
-/// Apply thread only, but for [#count()].
+/// Apply thread only, except for the counts.
 public final class Lessor {
     /// In an entry that changes much already, leases with so many keys are deleted bit by bit: one command may end thousands of them.
     private static final int LARGE_ENTRY_KEYS_MIN = 16;
@@ -39,6 +40,7 @@ public final class Lessor {
     private final ExpiryQueue queue = new ExpiryQueue();
     private final LeaseKeys keys;
     private final SweepLimits limits;
+    private final Map<Integer, Integer> countByKeyspace = new ConcurrentHashMap<>();
     private volatile int count;
 
     private Lessor(LeaseKeys keys, SweepLimits limits) {
@@ -66,6 +68,7 @@ public final class Lessor {
         leases.put(lease.id(), lease);
         queue.add(lease);
         count = leases.size();
+        countByKeyspace.merge(lease.id().keyspace(), 1, Integer::sum);
     }
 
     /// Hears of the keys that entries attach and detach.
@@ -99,6 +102,11 @@ public final class Lessor {
     /// How many leases there are. Any thread.
     public int count() {
         return count;
+    }
+
+    /// Returns how many leases a keyspace has. Any thread.
+    public int count(int keyspace) {
+        return countByKeyspace.getOrDefault(keyspace, 0);
     }
 
     /// Makes a lease, and returns false if there is one of that id.
@@ -163,6 +171,7 @@ public final class Lessor {
         lease.markRevoked();
         queue.noteRevoked();
         count = leases.size();
+        countByKeyspace.merge(id.keyspace(), -1, Integer::sum);
         return deleted;
     }
 

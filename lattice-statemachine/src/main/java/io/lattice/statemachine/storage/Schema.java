@@ -26,6 +26,7 @@ final class Schema implements AutoCloseable {
     private static final double MEMTABLE_BLOOM_SHARE = 0.05;
     private static final long MAX_LOG_BYTES = 8L << 20;
     private static final int KEPT_LOGS = 4;
+    private static final int OPENING_THREADS = 2;
     private static final long SHARD_BYTES_MIN = 32L << 20;
 
     /// By so much the list of tables grows on the disk. The default takes 4 MiB for each store.
@@ -59,7 +60,7 @@ final class Schema implements AutoCloseable {
                         .setMaxBackgroundJobs(options.backgroundThreads())
                         .setMaxOpenFiles(options.maxOpenFiles())
                         // By default 16 for each family, even for one without tables.
-                        .setMaxFileOpeningThreads(options.backgroundThreads())
+                        .setMaxFileOpeningThreads(OPENING_THREADS)
                         .setManifestPreallocationSize(MANIFEST_STEP_BYTES)
                         .setDbWriteBufferSize(options.memtableBytes())
                         // One apply thread writes: the plain memtable insert is cheaper than the

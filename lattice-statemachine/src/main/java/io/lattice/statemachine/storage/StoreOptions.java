@@ -7,7 +7,8 @@ package io.lattice.statemachine.storage;
 ///     the Raft log a restart replays
 /// @param recordCacheBytes heap for live records that were read lately; 0 for none
 /// @param headerCacheEntries keys whose newest header is kept for the next put, a power of two, at least 8; 128 bytes each
-/// @param backgroundThreads threads for flushes and compactions, at least 2
+/// @param backgroundThreads threads for flushes and compactions, at least 2; all stores of a process
+///     share them
 /// @param maxOpenFiles table files kept open
 public record StoreOptions(
         long blockCacheBytes,
@@ -18,6 +19,7 @@ public record StoreOptions(
         int maxOpenFiles) {
     private static final long MIB = 1L << 20;
     private static final int OPEN_FILES_MIN = 64;
+    private static final int HEADER_BYTES = 128;
 
     /// Refuses sizes with which RocksDB would stall or thrash.
     public StoreOptions {
@@ -29,11 +31,14 @@ public record StoreOptions(
         requireAtLeast("maxOpenFiles", maxOpenFiles, OPEN_FILES_MIN);
     }
 
-    /// For one Raft group on a small machine: 256 MiB cache, 128 MiB memtables, an eighth of the heap but at most 64 MiB for
-    /// records, 262,144 headers (32 MiB), 2 threads, 1,024 files.
+    /// For one Raft group on a small machine: 256 MiB cache, 128 MiB memtables, 2 threads and 1,024
+    /// files. Records get an eighth of the heap, at most 64 MiB, and headers up to a twelfth, at
+    /// most 32 MiB.
     public static StoreOptions defaults() {
-        long records = Math.min(64 * MIB, Runtime.getRuntime().maxMemory() / 8);
-        return new StoreOptions(256 * MIB, 128 * MIB, records, 1 << 18, 2, 1024);
+        long heap = Runtime.getRuntime().maxMemory();
+        long records = Math.min(64 * MIB, heap / 8);
+        int headers = (int) Long.highestOneBit(Math.min(32 * MIB, heap / 12) / HEADER_BYTES);
+        return new StoreOptions(256 * MIB, 128 * MIB, records, headers, 2, 1024);
     }
 
     /// For one of several Raft groups in a process: its part of what [#defaults] gives one, but at least 8 MiB cache, 8 MiB
@@ -41,14 +46,15 @@ public record StoreOptions(
     ///
     /// @param groups how many there are, it included
     /// @param tables files that the stores may keep open together
-    public static StoreOptions shared(int groups, int tables) {
+    /// @param threads for the flushes and compactions of all stores together
+    public static StoreOptions shared(int groups, int tables, int threads) {
         StoreOptions all = defaults();
         return new StoreOptions(
                 Math.max(8 * MIB, all.blockCacheBytes / groups),
                 Math.max(8 * MIB, all.memtableBytes / groups),
                 Math.max(MIB, all.recordCacheBytes / groups),
                 Math.max(1 << 12, Integer.highestOneBit(all.headerCacheEntries / groups)),
-                all.backgroundThreads,
+                threads,
                 Math.max(
                         OPEN_FILES_MIN,
                         Math.min(tables / groups, Math.max(128, all.maxOpenFiles / groups))));

@@ -1,0 +1,61 @@
+package io.lattice.gateway.admission;
+
+import io.grpc.Status;
+import java.util.Collections;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Decides which clients may do what concerns all tenants. Immutable.
+///
+/// @param identities the certificates in `admin.identities`; if there are none, the clients of the
+///     default tenant administer, and those of a cluster's only tenant
+/// @param defaultTenantOpen whether clients that no tenant lists may use the default tenant;
+///     administrators always may
+public record Administration(Set<String> identities, boolean defaultTenantOpen) {
+    /// The rules of a configuration that says nothing about them.
+    public static final Administration DEFAULT = new Administration(Set.of(), true);
+
+    private static final Set<String> METHODS =
+            Set.of(
+                    "etcdserverpb.Cluster/MemberAdd",
+                    "etcdserverpb.Cluster/MemberRemove",
+                    "etcdserverpb.Cluster/MemberUpdate",
+                    "etcdserverpb.Cluster/MemberPromote",
+                    "etcdserverpb.Maintenance/MoveLeader",
+                    "etcdserverpb.Maintenance/Defragment",
+                    "etcdserverpb.Maintenance/Downgrade");
+
+    public Administration {
+        identities = Set.copyOf(identities);
+    }
+
+    /// Returns whether a method concerns all tenants.
+    static boolean covers(String method) {
+        return METHODS.contains(method);
+    }
+
+    /// Returns whether a certificate with these identities is in `admin.identities`.
+    boolean lists(Set<String> certificate) {
+        return !Collections.disjoint(identities, certificate);
+    }
+
+    /// Returns why a client may not call a method that concerns all tenants, or null if it may.
+    ///
+    /// @param listed whether its certificate is in `admin.identities`
+    @Nullable Status refusal(boolean listed, Tenant tenant, Tenants tenants) {
+        String allowed;
+        if (!identities.isEmpty()) {
+            if (listed) {
+                return null;
+            }
+            allowed = "a certificate in admin.identities";
+        } else if (tenants.count() == 1 || tenant.equals(tenants.defaultTenant())) {
+            return null;
+        } else {
+            allowed = "a client of the default tenant, unless admin.identities is set";
+        }
+        return Status.PERMISSION_DENIED.withDescription(
+                "lattice: this call concerns all tenants: found a client of the tenant \"%s\"; allowed %s"
+                        .formatted(tenant.name(), allowed));
+    }
+}

@@ -1,0 +1,91 @@
+package io.lattice.gateway.admission;
+
+import io.lattice.gateway.config.Capacity;
+import io.lattice.gateway.config.Limit;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntToLongFunction;
+
+/// One [Limit] of a node, divided among its tenants.
+///
+/// Half of the limit is reserved for the tenants in equal parts, and they share the other half. So
+/// a tenant can always use its reserve whatever the others hold, and a node's only tenant can use
+/// the whole limit. A tenant below its reserve is always admitted, even if the amount takes it
+/// beyond: otherwise a reserve would be useless once it is smaller than one request.
+///
+/// Thread-safe and lock-free. Two callers that race for the last place may both be refused.
+public final class Pool {
+    private final Limit limit;
+    private final Capacity capacity;
+    private final Capacity.Bound bound;
+    private final Map<Integer, Share> shares = new ConcurrentHashMap<>();
+    private volatile long reserve;
+    private volatile long shared;
+    private volatile IntToLongFunction stored = _ -> 0;
+
+    /// Creates a pool that is undivided until [#divide] names the tenants.
+    public Pool(Limit limit, Capacity capacity) {
+        this.limit = limit;
+        this.capacity = capacity;
+        this.bound = capacity.ofNode(limit);
+        divide(Map.of());
+    }
+
+    /// Divides the pool among these tenants. Whatever they hold already stays counted.
+    ///
+    /// @param tenants their names by keyspace
+    public void divide(Map<Integer, String> tenants) {
+        int count = Math.max(1, tenants.size());
+        long each = Math.max(1, bound.value() / 2 / count);
+        reserve = each;
+        shared = Math.max(bound.value() / 2, bound.value() - each * count);
+        tenants.forEach((keyspace, name) -> of(keyspace).boundBy(capacity.ofTenant(limit, name)));
+    }
+
+    /// Also counts what the replicated state holds, such as leases. Callers then take a place only
+    /// while their command is in flight.
+    ///
+    /// @param amounts returns the amount of a keyspace; must be quick and thread-safe
+    public void countStored(IntToLongFunction amounts) {
+        stored = amounts;
+    }
+
+    /// Returns the share of the tenant with this keyspace.
+    public Share of(int keyspace) {
+        Share share = shares.get(keyspace);
+        return share != null
+                ? share
+                : shares.computeIfAbsent(keyspace, _ -> new Share(this, keyspace));
+    }
+
+    /// Returns the bound for all tenants together.
+    public Capacity.Bound bound() {
+        return bound;
+    }
+
+    Limit limit() {
+        return limit;
+    }
+
+    long reserve() {
+        return reserve;
+    }
+
+    long shared() {
+        return shared;
+    }
+
+    long stored(int keyspace) {
+        return stored.applyAsLong(keyspace);
+    }
+
+    /// Returns how much the tenants hold beyond their reserves.
+    long borrowed() {
+        long each = reserve;
+        long sum = 0;
+        for (Share share : shares.values()) {
+            sum += Math.max(0, share.used() - each);
+        }
+        return sum;
+    }
+}

@@ -1,0 +1,33 @@
+package io.lattice.gateway.admission;
+
+import io.lattice.gateway.config.Capacity;
+import io.lattice.gateway.config.Limit;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/// The [Pool] of each [Limit] of a node, for all of its groups. Thread-safe.
+public final class Pools {
+    private final Map<Limit, Pool> pools = new EnumMap<>(Limit.class);
+
+    /// Creates pools that are undivided until [#divide] names the tenants.
+    public Pools(Capacity capacity) {
+        for (Limit limit : Limit.values()) {
+            pools.put(limit, new Pool(limit, capacity));
+        }
+    }
+
+    /// Returns the pool of a limit.
+    public Pool of(Limit limit) {
+        return Objects.requireNonNull(pools.get(limit));
+    }
+
+    /// Divides all pools among the tenants that the node serves.
+    public synchronized void divide(List<Tenant> tenants) {
+        Map<Integer, String> names =
+                tenants.stream().collect(Collectors.toMap(Tenant::keyspace, Tenant::name));
+        pools.values().forEach(pool -> pool.divide(names));
+    }
+}

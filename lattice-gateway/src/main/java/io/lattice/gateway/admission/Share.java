@@ -1,0 +1,85 @@
+package io.lattice.gateway.admission;
+
+import io.grpc.Status;
+import io.lattice.gateway.config.Capacity;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/// What one tenant holds of a [Pool]. Thread-safe and lock-free.
+public final class Share {
+    private final Pool pool;
+    private final int keyspace;
+    private final AtomicLong held = new AtomicLong();
+    private volatile Capacity.@Nullable Bound own;
+
+    Share(Pool pool, int keyspace) {
+        this.pool = pool;
+        this.keyspace = keyspace;
+    }
+
+    void boundBy(Capacity.@Nullable Bound bound) {
+        own = bound;
+    }
+
+    /// Takes an amount if the tenant may have it. The caller has to [#release] it exactly once.
+    public boolean tryTake(long amount) {
+        long after = held.addAndGet(amount) + pool.stored(keyspace);
+        if (after <= max()
+                && (after - amount < pool.reserve() || pool.borrowed() <= pool.shared())) {
+            return true;
+        }
+        release(amount);
+        return false;
+    }
+
+    /// Takes an amount as [#tryTake] does.
+    ///
+    /// @throws StatusRuntimeException with the [#refusal] if the tenant may not have it
+    public void take(long amount) {
+        if (!tryTake(amount)) {
+            throw refusal(amount).asRuntimeException();
+        }
+    }
+
+    /// Counts an amount that exists already, whatever the bounds are.
+    public void add(long amount) {
+        held.addAndGet(amount);
+    }
+
+    /// Returns an amount that was taken or added.
+    public void release(long amount) {
+        held.addAndGet(-amount);
+    }
+
+    /// Returns how much the tenant holds.
+    public long used() {
+        return held.get() + pool.stored(keyspace);
+    }
+
+    /// Returns the most that the tenant can hold while the others stay within their reserves.
+    public long max() {
+        Capacity.Bound bound = own;
+        long share = Math.min(pool.bound().value(), pool.reserve() + pool.shared());
+        return bound == null ? share : Math.min(share, bound.value());
+    }
+
+    /// Returns whether the tenant holds more than its reserve, so that others may be waiting for it.
+    public boolean isBorrowing() {
+        return used() > pool.reserve();
+    }
+
+    /// Returns the status for a refused amount. It names the limit and its key, and says nothing
+    /// about what other tenants hold.
+    public Status refusal(long amount) {
+        long wanted = used() + amount;
+        Capacity.Bound bound = own;
+        String allowed =
+                bound != null && wanted > bound.value()
+                        ? "%d (%s)".formatted(bound.value(), bound.key())
+                        : "its share of the node's %d (%s)"
+                                .formatted(pool.bound().value(), pool.bound().key());
+        return Status.RESOURCE_EXHAUSTED.withDescription(
+                "lattice: too many requests: the tenant would have %d %s; allowed %s"
+                        .formatted(wanted, pool.limit().unit(), allowed));
+    }
+}

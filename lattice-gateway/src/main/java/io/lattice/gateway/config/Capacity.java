@@ -1,0 +1,61 @@
+package io.lattice.gateway.config;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The configured values of each [Limit]. Immutable.
+///
+/// @param heapBytes the maximum heap, from which the defaults follow
+/// @param given the values that the configuration sets, by their full keys
+public record Capacity(long heapBytes, Map<String, Long> given) {
+    static final String NODE_SECTION = "limits";
+    static final String TENANTS_SECTION = "tenants";
+
+    public Capacity {
+        given = Map.copyOf(given);
+    }
+
+    /// The value of a limit, and the key that changes it.
+    public record Bound(long value, String key) {}
+
+    /// Returns the defaults for the heap of this process.
+    public static Capacity defaults() {
+        return new Capacity(Runtime.getRuntime().maxMemory(), Map.of());
+    }
+
+    static Capacity of(Settings settings) {
+        List<String> sections = new ArrayList<>(List.of(NODE_SECTION, TENANTS_SECTION));
+        settings.tenants().forEach(tenant -> sections.add(TenantKeys.SECTION + "." + tenant));
+        Map<String, Long> given = new HashMap<>();
+        for (String section : sections) {
+            for (ConfigKey<Long> key : Limit.keysIn(section)) {
+                Long value = settings.get(key);
+                if (value != null) {
+                    given.put(key.name(), value);
+                }
+            }
+        }
+        return new Capacity(Runtime.getRuntime().maxMemory(), given);
+    }
+
+    /// Returns the bound for all tenants of the node together.
+    public Bound ofNode(Limit limit) {
+        String key = NODE_SECTION + "." + limit.key();
+        return new Bound(given.getOrDefault(key, limit.defaultFor(heapBytes)), key);
+    }
+
+    /// Returns a tenant's own bound, or null if only its share of the node's bound applies.
+    public @Nullable Bound ofTenant(Limit limit, String tenant) {
+        for (String section : List.of(TenantKeys.SECTION + "." + tenant, TENANTS_SECTION)) {
+            String key = section + "." + limit.key();
+            Long value = given.get(key);
+            if (value != null) {
+                return new Bound(value, key);
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,79 @@
+package io.lattice.gateway.config;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.LongUnaryOperator;
+
+/// A resource that clients make a node keep, and that is bounded for the node and for each tenant.
+/// `docs/limits.md` describes each one.
+///
+/// A limit has the same key in the sections `limits` (the node), `tenants` (each tenant) and
+/// `tenants.tenant.NAME` (one tenant).
+public enum Limit {
+    /// Unary calls in flight.
+    CALLS("calls_max", "calls in flight", heap -> spare(heap) / 4_096),
+    /// Open streams of any method.
+    STREAMS("streams_max", "streams", heap -> spare(heap) / 16_384),
+    /// Watchers. One takes about 400 bytes.
+    WATCHERS("watchers_max", "watchers", heap -> spare(heap) / 896),
+    /// Leases. One takes about 120 bytes.
+    LEASES("leases_max", "leases", heap -> spare(heap) / 896),
+    /// Keepalives that have no response yet.
+    KEEPALIVES("keepalives_max", "keepalives in flight", heap -> spare(heap) / 1_024),
+    /// Calls that wait for a lock or an election, or observe one.
+    WAITERS("waiters_max", "waiting calls", heap -> spare(heap) / 16_384),
+    /// Snapshots that clients are saving. Each has a thread.
+    SNAPSHOTS("snapshots_max", "snapshots in progress", _ -> 4),
+    /// The memory of users, roles and permissions.
+    AUTH_BYTES("auth_bytes_max", "bytes of users and roles", heap -> spare(heap) / 16),
+    /// Simple tokens.
+    TOKENS("tokens_max", "tokens", heap -> spare(heap) / 4_096),
+    /// Passwords that wait to be hashed or checked.
+    PASSWORD_HASHES("password_hashes_max", "passwords to hash", _ -> 1_000),
+    /// The memory of responses that clients have not read yet.
+    RESPONSE_BYTES(
+            "response_bytes_max", "bytes of unread responses", heap -> Math.max(8 << 20, heap / 8));
+
+    /// The heap that a busy node needs for itself: caches, the Raft log, requests and responses.
+    private static final long NODE_BYTES = 96L << 20;
+
+    private final String key;
+    private final String unit;
+
+    @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
+    private final LongUnaryOperator byHeap;
+
+    Limit(String key, String unit, LongUnaryOperator byHeap) {
+        this.key = key;
+        this.unit = unit;
+        this.byHeap = byHeap;
+    }
+
+    private static long spare(long heapBytes) {
+        return Math.max(heapBytes - NODE_BYTES, heapBytes / 4);
+    }
+
+    /// Returns the last part of the limit's configuration keys.
+    public String key() {
+        return key;
+    }
+
+    /// Returns what is counted, in the plural, for messages.
+    public String unit() {
+        return unit;
+    }
+
+    /// Returns the default for a node with the given maximum heap.
+    public long defaultFor(long heapBytes) {
+        return byHeap.applyAsLong(heapBytes);
+    }
+
+    ConfigKey<Long> keyIn(String section) {
+        long least = this == RESPONSE_BYTES ? 4 << 20 : 1;
+        return ConfigKey.optional(section + "." + key, ValueType.integer(least, 1L << 40));
+    }
+
+    static List<ConfigKey<Long>> keysIn(String section) {
+        return Arrays.stream(values()).map(limit -> limit.keyIn(section)).toList();
+    }
+}
