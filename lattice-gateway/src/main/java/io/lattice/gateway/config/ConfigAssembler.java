@@ -163,10 +163,11 @@ final class ConfigAssembler {
         List<Peer> peers =
                 alone ? List.of(new Peer(nodeId, raftAddress)) : orElse(givenPeers, List.of());
         @Nullable List<URI> urls = settings.get(ConfigKeys.CLUSTER_CLIENT_URLS);
-        @Nullable TlsFiles raftTls = tls.raftPort(grpc, peers.size() == 1);
+        @Nullable TlsFiles raftTls = tls.raftPort(grpc, peers.size() == 1, Cluster.hasUrls(peers));
         return new Cluster(
                 settings.getOrDefault(ConfigKeys.CLUSTER_NAME),
                 nodeId,
+                settings.get(ConfigKeys.CLUSTER_MEMBER_NAME),
                 raftBind,
                 orElse(settings.get(ConfigKeys.CLUSTER_MORE_RAFT_BINDS), List.of()),
                 raftAddress,
@@ -175,7 +176,8 @@ final class ConfigAssembler {
                 urls == null || urls.isEmpty() ? List.of(clientUrl(grpc, raftAddress)) : urls,
                 givenId != null,
                 raftTls,
-                tls.caller(raftTls));
+                tls.caller(raftTls),
+                raftTls == null || settings.getOrDefault(ConfigKeys.CLUSTER_INSECURE));
     }
 
     private HostPort raftAddress(String nodeId, HostPort raftBind, List<Peer> peers) {

@@ -74,6 +74,12 @@ final class ConfigKeys {
     static final ConfigKey<String> CLUSTER_NAME =
             ConfigKey.withDefault("cluster.name", NAME, "lattice");
     static final ConfigKey<String> CLUSTER_NODE_ID = ConfigKey.optional("cluster.node_id", NODE_ID);
+    static final ConfigKey<String> CLUSTER_MEMBER_NAME =
+            ConfigKey.optional(
+                    "cluster.member_name",
+                    ValueType.text(
+                            Pattern.compile("\\P{Cc}{1,255}"),
+                            "1 to 255 characters without control characters"));
     static final ConfigKey<HostPort> CLUSTER_RAFT_BIND =
             ConfigKey.optional("cluster.raft_bind", ValueType.hostPort());
     static final ConfigKey<List<HostPort>> CLUSTER_MORE_RAFT_BINDS =
@@ -384,6 +390,7 @@ final class ConfigKeys {
                     CONTROL_PLANE_CACHE_GRACE,
                     CLUSTER_NAME,
                     CLUSTER_NODE_ID,
+                    CLUSTER_MEMBER_NAME,
                     CLUSTER_RAFT_BIND,
                     CLUSTER_MORE_RAFT_BINDS,
                     CLUSTER_RAFT_ADDRESS,

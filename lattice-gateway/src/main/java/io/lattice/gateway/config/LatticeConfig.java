@@ -49,9 +49,16 @@ public record LatticeConfig(
         }
     }
 
-    /// The same for a node without peers under another id.
+    /// Returns the same configuration with another id for this node, also in the list of peers.
     public LatticeConfig withNodeId(String nodeId) {
-        return with(cluster.name(), nodeId, List.of(new Peer(nodeId, cluster.raftAddress())));
+        List<Peer> peers =
+                cluster.peers().stream()
+                        .map(peer ->
+                                peer.nodeId().equals(cluster.nodeId())
+                                        ? new Peer(nodeId, peer.raftAddress(), peer.scheme())
+                                        : peer)
+                        .toList();
+        return with(cluster.name(), nodeId, peers);
     }
 
     /// The same for a node of a cluster with another name.
@@ -64,6 +71,7 @@ public record LatticeConfig(
                 new Cluster(
                         clusterName,
                         nodeId,
+                        cluster.givenMemberName(),
                         cluster.raftBind(),
                         cluster.moreRaftBinds(),
                         cluster.raftAddress(),
@@ -72,7 +80,8 @@ public record LatticeConfig(
                         cluster.clientUrls(),
                         cluster.nodeIdGiven(),
                         cluster.tls(),
-                        cluster.callerTls());
+                        cluster.callerTls(),
+                        cluster.plainPort());
         return new LatticeConfig(controlPlane, renamed, grpc, storage, tenants, telemetry, tuning);
     }
 
@@ -143,16 +152,22 @@ public record LatticeConfig(
     ///
     /// @param nodeId the peer's `cluster.node_id`
     /// @param raftAddress where the other nodes reach its Raft port
-    public record Peer(String nodeId, HostPort raftAddress) {
+    /// @param scheme "http" or "https" if the peer is given by its URL, else empty
+    public record Peer(String nodeId, HostPort raftAddress, String scheme) {
         public Peer {
             ConfigKeys.CLUSTER_NODE_ID.require(nodeId);
             Objects.requireNonNull(raftAddress, "raftAddress");
         }
 
-        /// The form of `cluster.peers`: `n1=host:2380`.
+        /// Creates a peer that is given by its address.
+        public Peer(String nodeId, HostPort raftAddress) {
+            this(nodeId, raftAddress, "");
+        }
+
+        /// The form of `cluster.peers`: `n1=host:2380` or `n1=https://host:2380`.
         @Override
         public String toString() {
-            return nodeId + "=" + raftAddress;
+            return nodeId + "=" + (scheme.isEmpty() ? "" : scheme + "://") + raftAddress;
         }
     }
 
@@ -160,6 +175,7 @@ public record LatticeConfig(
     ///
     /// @param name the cluster's name; nodes of clusters with different names never talk to each other
     /// @param nodeId this node's id, unique and unchanging within the cluster
+    /// @param givenMemberName `cluster.member_name`; null if it is not configured
     /// @param raftBind where the Raft port listens
     /// @param moreRaftBinds where it listens besides
     /// @param raftAddress where the peers reach the Raft port; equal to this node's entry in `peers`. With a control plane a
@@ -168,11 +184,13 @@ public record LatticeConfig(
     /// @param initialState what the node does when it has no data; with a control plane it is of no effect
     /// @param clientUrls the client URLs that MemberList shows for this node; never empty
     /// @param nodeIdGiven whether the node id was configured; else it is the host name
-    /// @param tls for the Raft port; null: plain text, which goes with an insecure listener
+    /// @param tls for the Raft port unless that is plain text, and for dialling; null: there are no files
     /// @param callerTls for connections to the other nodes; null: as the port's
+    /// @param plainPort whether the Raft port listens without TLS
     public record Cluster(
             String name,
             String nodeId,
+            @Nullable String givenMemberName,
             HostPort raftBind,
             List<HostPort> moreRaftBinds,
             HostPort raftAddress,
@@ -181,7 +199,8 @@ public record LatticeConfig(
             List<URI> clientUrls,
             boolean nodeIdGiven,
             @Nullable TlsFiles tls,
-            @Nullable TlsFiles callerTls) {
+            @Nullable TlsFiles callerTls,
+            boolean plainPort) {
         public Cluster {
             ConfigKeys.CLUSTER_NAME.require(name);
             ConfigKeys.CLUSTER_NODE_ID.require(nodeId);
@@ -190,6 +209,20 @@ public record LatticeConfig(
             ConfigKeys.CLUSTER_RAFT_ADDRESS.require(raftAddress);
             peers = ConfigKeys.CLUSTER_PEERS.require(List.copyOf(peers));
             clientUrls = ConfigKeys.CLUSTER_CLIENT_URLS.require(List.copyOf(clientUrls));
+        }
+
+        /// Returns the name that MemberList shows for this node.
+        public String memberName() {
+            return givenMemberName != null ? givenMemberName : nodeId;
+        }
+
+        /// Returns whether each member is dialled with or without TLS as its peer URL says.
+        public boolean dialsByUrl() {
+            return hasUrls(peers);
+        }
+
+        static boolean hasUrls(List<Peer> peers) {
+            return peers.stream().anyMatch(peer -> !peer.scheme().isEmpty());
         }
 
         /// All addresses that the Raft port listens on.

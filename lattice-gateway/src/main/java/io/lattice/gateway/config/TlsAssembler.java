@@ -76,16 +76,18 @@ final class TlsAssembler {
                         : null;
     }
 
-    /// The Raft port's; null: plain text.
+    /// The files for the Raft port and for dialling other nodes; null if there are none.
     ///
     /// @param alone whether there are no other nodes
-    @Nullable TlsFiles raftPort(GrpcListener grpc, boolean alone) {
+    /// @param dialsByUrl whether a node with a plain-text port may have files to dial others with
+    @Nullable TlsFiles raftPort(GrpcListener grpc, boolean alone, boolean dialsByUrl) {
         boolean anyone =
                 settings.getOrDefault(ConfigKeys.CLUSTER_PEER_CERTIFICATES) == PeerCertificates.ANY;
         if (anyone) {
             refuseCa(ConfigKeys.CLUSTER_TLS_CA, "peer_certificates is \"any\"");
         }
-        boolean insecure = settings.getOrDefault(ConfigKeys.CLUSTER_INSECURE);
+        boolean dialsWithTls = dialsByUrl && settings.has(ConfigKeys.CLUSTER_TLS_CHAIN);
+        boolean insecure = settings.getOrDefault(ConfigKeys.CLUSTER_INSECURE) && !dialsWithTls;
         TlsFiles clients = grpc.tls();
         boolean checked =
                 !insecure

@@ -121,17 +121,20 @@ record ValueType<T>(
 
     static ValueType<LatticeConfig.Peer> peer(ValueType<String> nodeId) {
         return string(
-                "\"node_id=host:port\"",
+                "\"node_id=host:port\" or \"node_id=http[s]://host:port\"",
                 text -> {
                     int separator = text.indexOf('=');
                     if (separator < 0) {
                         return null;
                     }
                     String id = nodeId.parser().apply(text.substring(0, separator));
-                    HostPort address = HostPort.parse(text.substring(separator + 1));
+                    String location = text.substring(separator + 1);
+                    URI url = location.contains("://") ? parseUrl(location) : null;
+                    HostPort address = url != null ? HostPort.of(url) : HostPort.parse(location);
                     return id == null || address == null
                             ? null
-                            : new LatticeConfig.Peer(id, address);
+                            : new LatticeConfig.Peer(
+                                    id, address, url != null ? url.getScheme() : "");
                 },
                 Objects::nonNull);
     }

@@ -2,7 +2,6 @@ package io.lattice.gateway.maintenance;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
@@ -32,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// etcdserverpb.Cluster: lists and changes the members. Headers of this service carry no revision in etcd. With a control plane the
 /// manifest says who the members are, and changing them here is refused.
@@ -47,11 +45,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final MemberDirectory directory;
     private final MemberHealth health;
     private final MemberChanges changes;
-    private final @Nullable String administrators;
+    private final boolean standalone;
 
     /// @param gate what wants the newest membership has to pass it
     /// @param peerScheme "https" or "http", as the Raft port speaks
-    /// @param administrators the tenant whose clients may change the members, since that concerns all tenants; null with a control plane
+    /// @param standalone whether clients change the members; with a control plane its manifest does
     /// @param strict whether members are changed only while enough of them answer
     /// @param timeout how long a change may take
     /// @param looks for what is waited for
@@ -60,7 +58,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             Headers headers,
             LinearizableGate gate,
             String peerScheme,
-            @Nullable String administrators,
+            boolean standalone,
             boolean strict,
             Duration timeout,
             Executor looks) {
@@ -69,7 +67,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         this.directory = new MemberDirectory(node, peerScheme);
         this.health = new MemberHealth(directory, strict);
         this.changes = new MemberChanges(directory, health, timeout, looks);
-        this.administrators = administrators;
+        this.standalone = standalone;
     }
 
     @Override
@@ -191,16 +189,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             Supplier<CompletableFuture<Boolean>> possible,
             Supplier<CompletableFuture<List<Member>>> change,
             Consumer<List<Member>> answer) {
-        if (administrators == null) {
+        if (!standalone) {
             reply.fail(IN_MANIFEST);
-            return;
-        }
-        String tenant = Tenant.current().name();
-        if (!tenant.equals(administrators)) {
-            reply.fail(
-                    Status.PERMISSION_DENIED.withDescription(
-                            "lattice: found a client of the tenant \"%s\"; allowed to change the members are those of \"%s\""
-                                    .formatted(tenant, administrators)));
             return;
         }
         var _ =

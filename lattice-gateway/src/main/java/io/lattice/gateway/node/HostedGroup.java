@@ -199,8 +199,8 @@ final class HostedGroup {
                                         raft,
                                         headers,
                                         gate,
-                                        config.cluster().tls() == null ? "http" : "https",
-                                        standalone ? config.tenants().defaultTenant() : null,
+                                        config.cluster().plainPort() ? "http" : "https",
+                                        standalone,
                                         config.admin().strictReconfigCheck(),
                                         limits.timeout(),
                                         node.looks())
@@ -265,7 +265,7 @@ final class HostedGroup {
 
     /// Whether this node is what etcd calls a learner. A control plane's listeners serve all that followers do.
     boolean learns() {
-        return standalone && raft.view().hasListenersRole();
+        return standalone && raft.view().isListener();
     }
 
     /// Whether this member answers no reads of a keyspace, since its data is wrong.

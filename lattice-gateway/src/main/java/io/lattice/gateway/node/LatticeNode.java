@@ -439,7 +439,7 @@ public final class LatticeNode {
         removed = true;
         LOG.error(
                 "node {} was removed from the cluster: it stops; to add it again as a new member,"
-                        + " empty {} and {}",
+                        + " move {} and {} aside",
                 config.cluster().nodeId(),
                 config.paths().walDir(),
                 config.paths().dataDir());
