@@ -4,8 +4,9 @@
 //	robustness --program dist/lattice/bin/lattice --rounds 10 --seed 7
 //	robustness --etcd --program .tools/etcd --rounds 10 --seed 7
 //
-// Round i has the seed S+i-1, and a failing one is repeated by `--seed ITS_SEED --rounds 1`. All runs in network, process and
-// mount namespaces of its own, which needs root or a kernel that lets users make them.
+// Round i has the seed S+i-1, which also chooses the conditions of its cluster. A failing round prints
+// the command that repeats it. Everything runs in network, process and mount namespaces of its own,
+// which needs root or a kernel that lets users make them.
 //
 // Exit status: 0 every promise was kept, 1 one was broken, 2 wrong usage, 3 the harness itself failed.
 package main
@@ -15,6 +16,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
+
+	"io.lattice/tools/robustness/cluster"
 )
 
 func main() {
@@ -28,6 +31,7 @@ func main() {
 	if status, isolated := isolate(); !isolated {
 		os.Exit(status)
 	}
+	cluster.Patience = s.patience
 	total, err := play(s)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "robustness:", err)

@@ -10,38 +10,33 @@ import (
 	"time"
 
 	"io.lattice/tools/robustness/cluster"
-	"io.lattice/tools/robustness/history"
-	"io.lattice/tools/robustness/model"
-	"io.lattice/tools/robustness/workload"
+	"io.lattice/tools/robustness/rogue"
+	"io.lattice/tools/robustness/wire"
 )
 
-// roundsPerCluster is how many rounds a cluster lives, so that it gets a history. Their seeds begin with the same digits.
-const roundsPerCluster = 10
+// roundsPerCluster is how many rounds a cluster lives, so that it gets a history. The first of their
+// seeds is a multiple of this number.
+const roundsPerCluster = 5
 
 // life is a cluster with all that has been seen of it.
 type life struct {
 	// first is the seed of its first round.
-	first     uint64
-	dir       string
-	cluster   *cluster.Cluster
-	recorder  *workload.Recorder
-	followers []*workload.Follower
-	log       *model.Log
-	// open has calls of the last round that may still take effect.
-	open []history.Call
-	// leases has the last round's calls about leases.
-	leases      []history.LeaseCall
-	compactions []history.Compaction
+	first      uint64
+	dir        string
+	conditions conditions
+	cluster    *cluster.Cluster
+	// ballast is nil if the cluster has none.
+	ballast *cluster.Ballast
+	ledgers []*ledger
 }
 
 // play runs all rounds. A cluster in which a promise was broken is left, with its files.
-func play(s settings) (total, error) {
-	t := total{product: s.server.Name(), faults: map[string]int{}}
+func play(s settings) (*total, error) {
+	t := newTotal(s)
 	fmt.Printf("%s, %d rounds from seed %d on, files in %s\n", t.product, s.rounds, s.seed, s.dir)
 	var l *life
-	began := time.Now()
 	for i := range s.rounds {
-		if s.within != 0 && time.Since(began) > s.within {
+		if s.within != 0 && time.Since(t.began) > s.within {
 			break
 		}
 		seed := s.seed + uint64(i)
@@ -51,17 +46,23 @@ func play(s settings) (total, error) {
 			}
 			l = nil
 		}
+		r := &result{seed: seed}
 		if l == nil {
 			var err error
 			if l, err = begin(s, seed); err != nil {
 				return t, err
 			}
+			fmt.Println("new cluster:", l.conditions)
+			r.nodes = len(l.cluster.Nodes)
+			r.failed(l.start(context.Background()))
 		}
-		r := l.round(s, seed)
-		t.add(r)
+		if len(r.violations) == 0 {
+			r = l.play(s, seed)
+		}
+		t.add(r, l.conditions)
 		fmt.Println(r)
 		if len(r.violations) > 0 {
-			fmt.Printf("  again: scripts/robustness --rounds %d --seed %d%s\n", seed-l.first+1, l.first, s.chosen)
+			fmt.Printf("  files: %s\n  again: scripts/robustness --rounds %d --seed %d%s\n", l.dir, seed-l.first+1, l.first, s.chosen)
 			if err := errors.Join(r.save(l.dir), l.end(true)); err != nil {
 				return t, err
 			}
@@ -77,40 +78,39 @@ func play(s settings) (total, error) {
 	return t, nil
 }
 
-// sizeOf alternates between three and five nodes.
-func sizeOf(s settings, seed uint64) int {
-	if s.nodes != 0 {
-		return s.nodes
-	}
-	return []int{3, 3, 5}[seed/roundsPerCluster%3]
-}
-
-func begin(s settings, seed uint64) (*life, error) {
-	dir, err := newDir(filepath.Join(s.dir, fmt.Sprintf("%s-%d", s.server.Name(), seed)))
-	if err != nil {
+// begin sets up a cluster, without starting its nodes.
+func begin(s settings, seed uint64) (l *life, err error) {
+	l = &life{first: seed}
+	if l.conditions, err = drawConditions(s, seed); err != nil {
 		return nil, err
 	}
-	c, err := cluster.New(s.server, sizeOf(s, seed), dir)
-	if err != nil {
+	if l.dir, err = newDir(filepath.Join(s.dir, fmt.Sprintf("%s-%d", s.server.Name(), seed))); err != nil {
 		return nil, err
 	}
-	l := &life{first: seed, dir: dir, cluster: c, recorder: workload.NewRecorder(), log: model.NewLog(1, nil)}
-	for _, node := range c.Nodes {
-		if err := c.Start(node); err != nil {
-			return nil, errors.Join(err, c.Close())
-		}
+	if l.cluster, err = cluster.New(l.conditions.setup, l.dir); err != nil {
+		return nil, err
 	}
-	_, err = c.AwaitReady(context.Background())
-	if err == nil && seed/roundsPerCluster%2 == 1 {
-		err = c.Secure(context.Background())
-	}
-	if err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	for _, node := range c.Nodes {
-		l.followers = append(l.followers, workload.Follow(l.recorder, node, 1))
+	for _, tenant := range l.cluster.Tenants[:l.conditions.checked] {
+		l.ledgers = append(l.ledgers, newLedger(tenant))
 	}
 	return l, nil
+}
+
+// start starts the nodes and establishes the conditions. The links become slow only when the data is there.
+func (l *life) start(ctx context.Context) error {
+	c := l.cluster
+	err := c.Recover(ctx, c.Tenants)
+	if err == nil && l.conditions.has(users) {
+		err = c.Tenants[0].Secure(ctx)
+	}
+	if err == nil && l.conditions.has(rogueTenant) {
+		err = rogue.Prepare(ctx, c)
+	}
+	if err == nil && l.conditions.ballastBytes > 0 {
+		l.ballast, err = c.LoadBallast(ctx, l.conditions.ballastBytes)
+	}
+	c.Wire.Begin(wire.Condition{BytesPerSecond: l.conditions.linkRate}, c.Wire.BetweenNodes()...)
+	return err
 }
 
 // newDir makes a directory with a number behind its name if another run has left its files there.
@@ -129,8 +129,8 @@ func newDir(name string) (string, error) {
 
 // end kills the nodes, and removes their files unless they are to be looked at.
 func (l *life) end(keep bool) error {
-	for _, follower := range l.followers {
-		follower.Stop()
+	for _, each := range l.ledgers {
+		each.follow(nil)
 	}
 	if keep {
 		return errors.Join(l.cluster.Keep(), l.cluster.Close())

@@ -5,17 +5,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"io.lattice/tools/robustness/check"
+	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
 	"io.lattice/tools/robustness/history"
-	"io.lattice/tools/robustness/workload"
+	"io.lattice/tools/robustness/resize"
 )
 
 // Of a round's violations as many are printed, with lines of that length; all are in its file.
@@ -29,40 +28,67 @@ type result struct {
 	seed  uint64
 	nodes int
 	plan  []fault.Planned
-	took  time.Duration
+	// resize is nil if the members stay the same.
+	resize *resize.Plan
+	abuses []string
+	took   time.Duration
 	// recovery is how long it took from the end of all faults until every node served.
-	recovery time.Duration
-	// settled is when that was, by the recorder's clock.
-	settled    int64
-	seen       workload.Seen
-	permits    []history.Permit
+	recovery   time.Duration
+	accounts   []*account
 	violations []check.Violation
-	// draw makes a picture of a history that isn't linearizable.
-	draw func(path string) error
 }
 
-func (r *result) add(found []check.Violation) { r.violations = append(r.violations, found...) }
+// failed records an error that has ended the round, under the promise that it breaks. nil is ignored.
+func (r *result) failed(err error) {
+	switch {
+	case err == nil:
+	case is[*cluster.EndedError](err):
+		r.broke("no node ends by itself", err)
+	case is[*cluster.BehindError](err):
+		r.broke("nothing stale is called linearizable", err)
+	case is[*resize.LostError](err):
+		r.broke("a promotion keeps the member's data", err)
+	case is[*stalledError](err):
+		r.broke("writes go on when the faults end", err)
+	default:
+		r.broke("the cluster recovers", err)
+	}
+}
+
+func is[E error](err error) bool {
+	_, found := errors.AsType[E](err)
+	return found
+}
 
 func (r *result) broke(promise string, err error) {
 	r.violations = append(r.violations, check.Violation{Promise: promise, Text: err.Error()})
 }
 
 func (r *result) fates() (answered, open int) {
-	for _, call := range r.seen.Calls {
-		switch call.Fate {
-		case history.Answered:
-			answered++
-		case history.Open:
-			open++
+	for _, a := range r.accounts {
+		for _, call := range a.seen.Calls {
+			switch call.Fate {
+			case history.Answered:
+				answered++
+			case history.Open:
+				open++
+			}
 		}
 	}
 	return answered, open
 }
 
+// faults describes all that has disturbed the cluster.
 func (r *result) faults() []string {
-	faults := make([]string, len(r.plan))
-	for i, planned := range r.plan {
-		faults[i] = planned.String()
+	var faults []string
+	if r.resize != nil {
+		faults = append(faults, r.resize.String())
+	}
+	if len(r.abuses) > 0 {
+		faults = append(faults, "abuses "+strings.Join(r.abuses, ", "))
+	}
+	for _, planned := range r.plan {
+		faults = append(faults, planned.String())
 	}
 	return faults
 }
@@ -97,47 +123,14 @@ func (r *result) save(dir string) error {
 	if err != nil {
 		return err
 	}
+	histories := map[string]any{}
+	for _, a := range r.accounts {
+		histories[a.tenant.Name] = map[string]any{"seen": a.seen, "permits": a.permits}
+		if a.draw != nil {
+			err = errors.Join(err, a.draw(filepath.Join(dir, fmt.Sprintf("history-%d-%s.html", r.seed, a.tenant.Name))))
+		}
+	}
 	packed := gzip.NewWriter(file)
-	err = json.NewEncoder(packed).Encode(map[string]any{
-		"violations": r.violations, "faults": r.faults(), "seen": r.seen, "permits": r.permits,
-	})
-	err = errors.Join(err, packed.Close(), file.Close())
-	if r.draw != nil {
-		err = errors.Join(err, r.draw(filepath.Join(dir, fmt.Sprintf("history-%d.html", r.seed))))
-	}
-	return err
-}
-
-// total of all rounds.
-type total struct {
-	product    string
-	rounds     int
-	calls      int
-	watches    int
-	faults     map[string]int
-	violations int
-	// recovery is the longest.
-	recovery time.Duration
-}
-
-func (t *total) add(r *result) {
-	t.rounds++
-	t.calls += len(r.seen.Calls)
-	t.watches += len(r.seen.Watches)
-	t.violations += len(r.violations)
-	t.recovery = max(t.recovery, r.recovery)
-	for _, planned := range r.plan {
-		t.faults[planned.Name()]++
-	}
-}
-
-func (t total) String() string {
-	count := 0
-	var kinds []string
-	for _, name := range slices.Sorted(maps.Keys(t.faults)) {
-		kinds = append(kinds, fmt.Sprintf("%s %d", name, t.faults[name]))
-		count += t.faults[name]
-	}
-	return fmt.Sprintf("%s: rounds %d, calls %d, watches %d, faults %d (%s), served again after %.1f s at the latest, violations %d",
-		t.product, t.rounds, t.calls, t.watches, count, strings.Join(kinds, ", "), t.recovery.Seconds(), t.violations)
+	content := map[string]any{"violations": r.violations, "faults": r.faults(), "tenants": histories}
+	return errors.Join(err, json.NewEncoder(packed).Encode(content), packed.Close(), file.Close())
 }

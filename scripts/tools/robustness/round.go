@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"io.lattice/tools/robustness/check"
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
-	"io.lattice/tools/robustness/history"
+	"io.lattice/tools/robustness/resize"
+	"io.lattice/tools/robustness/rogue"
 	"io.lattice/tools/robustness/workload"
 )
 
@@ -21,127 +21,259 @@ const (
 	linearTime = 3 * time.Minute
 	// recoveryMax is far more than any server needs, even on a busy machine.
 	recoveryMax = 2 * time.Minute
+	// abuseMin is the shortest time for which the rogue tenant misbehaves in a round.
+	abuseMin  = 8 * time.Second
+	writePoll = 50 * time.Millisecond
 )
 
-// round lets clients work while faults come and go, and checks what they have seen.
-func (l *life) round(s settings, seed uint64) *result {
-	began := time.Now()
-	random := rand.New(rand.NewPCG(seed, 0))
-	r := &result{seed: seed, nodes: len(l.cluster.Nodes), plan: fault.Plan(random, len(l.cluster.Nodes), s.faults)}
-	defer func() { r.took = time.Since(began) }()
-	from, start := l.log.Last(), l.recorder.Now()
-	reached, err := l.load(r, from)
-	r.seen = l.recorder.Take()
-	for _, follower := range l.followers {
-		r.seen.Watches = append(r.seen.Watches, follower.Watches()...)
-	}
-	if behind := (*cluster.BehindError)(nil); errors.As(err, &behind) {
-		r.broke("nothing stale is called linearizable", err)
-		return r
-	}
-	if err != nil {
-		r.broke("the cluster recovers", err)
-		return r
-	}
-	l.examine(r, from, reached)
-	// What the round before left open has had a whole round, with an end without faults.
-	l.recorder.ForgetAttempts(start)
-	l.open = slices.DeleteFunc(l.open, func(call history.Call) bool { return call.Begin < start })
-	return r
+// round is one round of a cluster's life: clients work while faults come and go, and then all that
+// they have seen is checked.
+type round struct {
+	*life
+	*result
+	// change is nil if the members stay the same.
+	change *resize.Change
+	// staying are the nodes that are members throughout the round.
+	staying []*cluster.Node
 }
 
-// load returns a revision that all nodes and watches have reached afterwards.
-func (l *life) load(r *result, from int64) (reached int64, err error) {
+func (l *life) play(s settings, seed uint64) *result {
+	began := time.Now()
 	ctx := context.Background()
-	clients, err := workload.Start(l.recorder, l.cluster, r.seed, from, l.dir)
+	r := round{life: l, result: &result{seed: seed, nodes: len(l.cluster.Nodes)}}
+	defer func() { r.took = time.Since(began) }()
+	if err := r.draw(s); err != nil {
+		r.failed(err)
+		return r.result
+	}
+	err := r.load(ctx)
+	for _, a := range r.accounts {
+		err = errors.Join(err, a.close())
+	}
+	if err == nil {
+		r.examine(ctx)
+	}
+	// The end of a node explains most other failures, so it is reported whatever else has happened.
+	if !is[*cluster.EndedError](err) {
+		r.failed(l.cluster.Survived())
+	}
+	r.failed(err)
+	return r.result
+}
+
+// random returns one of the round's independent sources of choices.
+func (r *round) random(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(r.seed, stream<<32)) }
+
+// draw chooses the round's faults, abuses and membership change.
+func (r *round) draw(s settings) (err error) {
+	r.abuses = rogue.Draw(r.random(1), r.conditions.abuses)
+	r.staying = r.cluster.Nodes
+	if !r.conditions.has(resizing) {
+		r.plan = fault.Plan(r.random(0), r.nodes, r.conditions.faults)
+		return nil
+	}
+	change := resize.Draw(r.random(2), r.nodes, s.resize)
+	r.resize = &change
+	size := r.nodes
+	if change.Kind != resize.Remove {
+		size++
+	}
+	r.plan = fault.Plan(r.random(0), size, r.conditions.faults)
+	if r.change, err = resize.Prepare(change, r.cluster, r.ballast, fault.CutsPower(r.plan)); err == nil {
+		r.staying = r.change.Staying
+	}
+	return err
+}
+
+// load runs the clients through the faults and the recovery, until all nodes and watches have caught up.
+func (r *round) load(ctx context.Context) error {
+	circumstances := workload.Round{Seed: r.seed, Staying: r.staying, Tenants: len(r.ledgers), Dir: r.dir}
+	if r.change != nil && r.change.Kind == resize.Remove {
+		circumstances.Leaving = r.change.Subject
+	} else if r.change != nil {
+		circumstances.Joining = r.change.Subject
+	}
+	for _, l := range r.ledgers {
+		a, err := l.openAccount(circumstances)
+		if err != nil {
+			return err
+		}
+		r.accounts = append(r.accounts, a)
+	}
+	healed, err := r.disturb(ctx)
+	if err == nil && circumstances.Leaving != nil {
+		err = r.cluster.Forget(circumstances.Leaving)
+	}
+	if err == nil {
+		err = r.recover(ctx, healed)
+	}
 	if err != nil {
-		return 0, err
+		return err
 	}
-	defer func() { err = errors.Join(err, clients.Close()) }()
-	err = fault.Run(ctx, l.cluster, r.plan)
-	healed := time.Now()
-	clients.Ease(true)
-	if err == nil {
-		_, err = l.cluster.AwaitReady(ctx)
-	}
-	if err == nil {
-		err = clients.AwaitWrites()
-	}
-	clients.Ease(false)
-	r.recovery = time.Since(healed)
-	if r.recovery > recoveryMax {
-		r.broke("the cluster recovers soon", fmt.Errorf("that took %.0f s", r.recovery.Seconds()))
-	}
-	r.settled = l.recorder.Now()
-	if err == nil {
-		err = clients.AwaitUpkeep()
+	for _, a := range r.accounts {
+		if err := a.clients.AwaitUpkeep(); err != nil {
+			return err
+		}
 	}
 	time.Sleep(calm)
-	clients.Stop()
-	if err == nil {
-		err = clients.AwaitRights()
+	for _, a := range r.accounts {
+		a.clients.Stop()
 	}
-	if err == nil {
-		reached, err = l.cluster.AwaitReady(ctx)
-	}
-	if err != nil {
-		return 0, err
-	}
-	late := clients.Finish(reached)
-	for _, follower := range l.followers {
-		late = errors.Join(late, follower.Await(reached))
-	}
-	if late != nil {
-		r.broke("watches go on", late)
-	}
-	return reached, l.cluster.AwaitLeaseEnds(ctx, l.formerLeases())
-}
-
-// formerLeases are those of the last round, whose time was over before this one had ended.
-func (l *life) formerLeases() map[int64]bool {
-	former := map[int64]bool{}
-	for _, call := range l.leases {
-		if call.Do == history.Grant && call.Fate == history.Answered {
-			former[call.Lease] = true
+	for _, a := range r.accounts {
+		late, err := a.settle(ctx)
+		if late != nil {
+			r.broke("watches go on", late)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return former
+	return nil
 }
 
-func (l *life) examine(r *result, from, reached int64) {
-	calls, watches := r.seen.Calls, r.seen.Watches
-	r.add(check.Extend(l.log, reached, watches))
-	contents, err := l.cluster.ReadAll(context.Background(), l.log.Last())
-	if err != nil {
-		r.broke("replicas are equal", err)
-		return
+// disturb plays the faults and the membership change, and waits until the cluster takes writes again.
+// Stalls and abuses go on until then. It returns the time when the faults ended.
+func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
+	began := time.Now()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if r.conditions.has(slowLinks) {
+		go fault.Stall(ctx, r.random(3), r.cluster.Wire, r.cluster.Nodes)
 	}
-	r.add(check.Replicas(l.log, l.log.Last(), contents))
+	if len(r.abuses) > 0 {
+		stop := rogue.Start(r.random(4), r.cluster.Tenant(rogue.Name), r.staying, r.abuses)
+		defer func() {
+			if breach := stop(); breach != nil {
+				r.broke("a tenant stays within its limits", breach)
+			}
+		}()
+	}
+	change := r.startChange(ctx)
+	defer func() {
+		cancel()
+		<-change.ended
+	}()
+	err = fault.Run(ctx, r.cluster, r.plan)
+	healed = time.Now()
+	for _, a := range r.accounts {
+		a.clients.Ease(true)
+	}
+	if err != nil {
+		return healed, err
+	}
+	earliest := healed
+	if len(r.abuses) > 0 {
+		earliest = later(healed, began.Add(abuseMin))
+	}
+	return healed, r.awaitWrites(change, earliest)
+}
 
-	seen := check.NewSightings(calls, watches)
-	owners, found := check.Answers(l.log, calls)
-	r.add(found)
-	open := l.open
-	for _, call := range calls {
-		if call.Fate == history.Open && call.Request.Writes() {
-			open = append(open, call)
+// task is a goroutine. Its error may be read once ended is closed.
+type task struct {
+	ended chan struct{}
+	err   error
+}
+
+func (r *round) startChange(ctx context.Context) *task {
+	t := &task{ended: make(chan struct{})}
+	go func() {
+		defer close(t.ended)
+		if r.change != nil {
+			limit := cluster.Patience + r.conditions.transferTime()
+			ctx, cancel := context.WithTimeout(ctx, limit)
+			defer cancel()
+			if t.err = r.change.Run(ctx); t.err != nil && ctx.Err() != nil {
+				t.err = fmt.Errorf("the membership change hasn't ended within %v: %w", limit, t.err)
+			}
+		}
+	}()
+	return t
+}
+
+// stalledError reports a tenant that gets no write acknowledged although the faults have ended.
+type stalledError struct {
+	tenant string
+	pause  time.Duration
+}
+
+func (e *stalledError) Error() string {
+	return fmt.Sprintf("the faults have ended, but no write of tenant %s was acknowledged for %v", e.tenant, e.pause)
+}
+
+// awaitWrites waits until the change has ended, and each tenant has a write acknowledged that started
+// after that and after earliest. A new member's transfer is no excuse for a long pause of the writes.
+func (r *round) awaitWrites(change *task, earliest time.Time) error {
+	limit := min(recoveryMax, cluster.Patience/2)
+	undisturbed := time.Now()
+	for changing := change.ended; ; {
+		select {
+		case <-changing:
+			if change.err != nil {
+				return change.err
+			}
+			changing, earliest = nil, later(earliest, time.Now())
+		case <-time.After(writePoll):
+		}
+		if err := r.cluster.Revive(); err != nil {
+			return err
+		}
+		if r.change != nil && r.change.Disturbing() {
+			undisturbed = time.Now()
+		}
+		oldest := slices.MinFunc(r.accounts, func(a, b *account) int { return a.recorder.LastWrite().Compare(b.recorder.LastWrite()) })
+		written := oldest.recorder.LastWrite()
+		if changing == nil && written.After(earliest) {
+			return nil
+		}
+		if time.Since(later(written, undisturbed)) > limit {
+			return &stalledError{oldest.tenant.Name, limit}
 		}
 	}
-	var ends check.Ends
-	l.open, ends, found = check.Open(l.log, from, owners, open, seen)
-	r.add(found)
-	// Leases of the last round may end in this one.
-	r.add(check.Leases(l.log, append(l.leases, r.seen.Leases...), calls, ends, seen, r.settled))
-	r.add(check.Defects(calls, r.seen.Leases))
-	l.leases = r.seen.Leases
-	r.add(check.RealTime(calls, seen))
-	r.add(check.NeverBack(calls))
-	l.compactions = append(l.compactions, r.seen.Compactions...)
-	r.add(check.Watches(l.log, watches, l.compactions))
-	r.add(check.Snapshots(l.log, r.seen.Snapshots, l.recorder.Compacted()))
-	r.add(check.Refusals(calls, l.compactions))
-	r.permits = l.recorder.Permits()
-	r.add(check.Permits(calls, r.permits))
-	found, r.draw = check.Linear(l.log, from, calls, owners, seen, linearTime)
-	r.add(found)
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// recover waits until every node serves reads and writes of every tenant.
+func (r *round) recover(ctx context.Context, healed time.Time) error {
+	if err := r.cluster.Recover(ctx, r.cluster.Tenants[:len(r.ledgers)]); err != nil {
+		return err
+	}
+	for _, a := range r.accounts {
+		if err := a.clients.AwaitWrites(); err != nil {
+			return err
+		}
+	}
+	r.recovery = time.Since(healed)
+	if r.recovery > recoveryMax+r.conditions.transferTime() {
+		r.broke("the cluster recovers soon", fmt.Errorf("that took %.0f s", r.recovery.Seconds()))
+	}
+	for _, a := range r.accounts {
+		a.clients.Ease(false)
+		a.settled = a.recorder.Now()
+	}
+	return nil
+}
+
+func (r *round) examine(ctx context.Context) {
+	for _, a := range r.accounts {
+		for _, violation := range a.examine(ctx) {
+			if len(r.accounts) > 1 {
+				violation.Text = fmt.Sprintf("tenant %s: %s", a.tenant.Name, violation.Text)
+			}
+			r.violations = append(r.violations, violation)
+		}
+	}
+	if r.ballast != nil {
+		if err := r.ballast.Verify(ctx); err != nil {
+			r.broke("replicas are equal", err)
+		}
+	}
+	if len(r.abuses) > 0 {
+		rogue.Tidy(ctx, r.cluster)
+	}
 }

@@ -12,41 +12,61 @@ import (
 
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
+	"io.lattice/tools/robustness/resize"
+	"io.lattice/tools/robustness/rogue"
 )
 
 type settings struct {
 	server cluster.Server
-	rounds int
+	// controlPlane is the etcd program that keeps manifests.
+	controlPlane string
+	rounds       int
 	// within: no round begins later; 0: all do.
-	within time.Duration
-	seed   uint64
-	// nodes in a cluster; 0: by the seed.
+	within   time.Duration
+	patience time.Duration
+	seed     uint64
+	// nodes in a cluster at its start; 0: by the seed.
 	nodes int
 	dir   string
 	// keep the nodes' files of all rounds.
 	keep bool
 	// untilBroken: the first round that breaks a promise is the last.
 	untilBroken bool
-	faults      []string
-	// chosen is how to ask for the same kind of rounds.
+	// with and without are the conditions that all clusters have, or none has. with takes precedence.
+	with, without []string
+	// faults and abuses are the kinds to choose from; nil allows all.
+	faults, abuses []string
+	resize         resize.Choices
+	// chosen has the options that ask for the same kind of rounds.
 	chosen string
 }
+
+// shaping are the options that a command has to repeat to play the same rounds.
+var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience"}
 
 func parse(arguments []string) (settings, error) {
 	var s settings
 	flags := flag.NewFlagSet("robustness", flag.ContinueOnError)
 	program := flags.String("program", "", "what runs a node: a distribution's bin/lattice, or etcd")
 	etcd := flags.Bool("etcd", false, "the program is etcd")
+	flags.StringVar(&s.controlPlane, "control-plane", ".tools/etcd", "the etcd that keeps the manifest of clusters with groups")
 	flags.IntVar(&s.rounds, "rounds", 10, "how many rounds")
 	flags.DurationVar(&s.within, "within", 0, "begin no further round after this time")
+	flags.DurationVar(&s.patience, "patience", cluster.Patience, "how long to wait for a cluster that makes no progress")
 	flags.Uint64Var(&s.seed, "seed", 1+rand.Uint64N(1_000_000), "seed of the first round; at random if left out")
-	flags.IntVar(&s.nodes, "nodes", 0, "nodes in a cluster, 3 or 5; by the seed if left out")
+	flags.IntVar(&s.nodes, "nodes", 0, "nodes in a cluster at its start: 1, 2, 3 or 5; by the seed if left out")
 	flags.StringVar(&s.dir, "dir", ".cluster/robustness", "where the nodes' files are, and what is kept of rounds that fail")
 	flags.BoolVar(&s.keep, "keep", false, "keep the files of all rounds")
 	flags.BoolVar(&s.untilBroken, "until-broken", false, "end with the first round that breaks a promise")
 	libraries := flags.String("preload", "", "compiled disk.c and wall_clock.c, separated by a comma, for faults of disks and clocks")
 	newer := flags.String("newer", "", "folder with the classes of a newer version, for upgrades")
-	faults := flags.String("faults", "", "which faults there may be, separated by commas; all that can be if left out")
+	faults := flags.String("faults", "", "which faults there may be, separated by commas, or none; all that can be if left out")
+	with := flags.String("with", "", "conditions that every cluster has, separated by commas")
+	without := flags.String("without", "", "conditions that no cluster has, separated by commas, or all: all that --with doesn't name")
+	abuses := flags.String("abuses", "", "how the rogue tenant may misbehave, separated by commas; implies --with rogue-tenant")
+	join := flags.String("join", "", "new members join as a voter or a learner; implies --with resizing")
+	killAt := flags.String("kill-at", "", "steps of membership changes that all get a kill, separated by commas; implies --with resizing")
+	side := flags.String("kill-side", "", "the side that those kills hit: subject, peer or both; implies --with resizing")
 	if err := flags.Parse(arguments); err != nil {
 		return s, err
 	}
@@ -57,49 +77,103 @@ func parse(arguments []string) (settings, error) {
 		return s, errors.New("--program is missing")
 	case s.rounds < 1:
 		return s, fmt.Errorf("--rounds is %d, and has to be 1 or more", s.rounds)
-	case s.nodes != 0 && s.nodes != 3 && s.nodes != 5:
-		return s, fmt.Errorf("--nodes is %d, and has to be 3 or 5", s.nodes)
+	case s.patience < time.Second:
+		return s, fmt.Errorf("--patience is %v, and has to be 1s or more", s.patience)
+	case !slices.Contains([]int{0, 1, 2, 3, 5}, s.nodes):
+		return s, fmt.Errorf("--nodes is %d, and has to be 1, 2, 3 or 5", s.nodes)
 	}
-	if *etcd {
-		s.chosen += " --etcd"
-	}
-	if s.nodes != 0 {
-		s.chosen += fmt.Sprintf(" --nodes %d", s.nodes)
-	}
-	if *faults != "" {
-		s.chosen += " --faults " + *faults
-	}
+	flags.Visit(func(given *flag.Flag) {
+		if slices.Contains(shaping, given.Name) {
+			s.chosen += fmt.Sprintf(" --%s=%s", given.Name, given.Value)
+		}
+	})
 	var err error
 	if s.dir, err = filepath.Abs(s.dir); err != nil {
 		return s, err
 	}
-	path, err := filepath.Abs(*program)
-	if err != nil {
+	if s.server, err = newServer(*program, *etcd, words(*libraries), words(*newer)); err != nil {
 		return s, err
 	}
-	if *etcd {
-		s.server = cluster.Etcd{Program: path}
-	} else {
-		preloads, err := absolute(words(*libraries))
-		if err != nil {
-			return s, err
-		}
-		classes, err := absolute(words(*newer))
-		if err != nil {
-			return s, err
-		}
-		s.server = cluster.Lattice{Launcher: path, Libraries: preloads, Newer: strings.Join(classes, ":")}
+	if err := errors.Join(s.setFaults(*faults), s.setResizing(*join, *killAt, *side), s.setAbuses(*abuses)); err != nil {
+		return s, err
 	}
-	s.faults = fault.Names(s.server)
-	if *faults != "" {
-		for _, name := range words(*faults) {
-			if !slices.Contains(s.faults, name) {
-				return s, fmt.Errorf("unknown fault %q; there are %s", name, strings.Join(s.faults, ", "))
-			}
-		}
-		s.faults = words(*faults)
+	if err := s.setConditions(*with, *without); err != nil {
+		return s, err
 	}
-	return s, nil
+	_, err = drawConditions(s, s.seed)
+	return s, err
+}
+
+func newServer(program string, etcd bool, libraries, newer []string) (cluster.Server, error) {
+	path, err := filepath.Abs(program)
+	if err != nil || etcd {
+		return cluster.Etcd{Program: path}, err
+	}
+	if libraries, err = absolute(libraries); err != nil {
+		return nil, err
+	}
+	if newer, err = absolute(newer); err != nil {
+		return nil, err
+	}
+	return cluster.Lattice{Launcher: path, Libraries: libraries, Newer: strings.Join(newer, ":")}, nil
+}
+
+func (s *settings) setFaults(list string) error {
+	if list == "none" {
+		s.faults = []string{}
+		return nil
+	}
+	s.faults = words(list)
+	return known("fault", fault.Names(cluster.Setup{Server: s.server, Size: 3}), s.faults...)
+}
+
+func (s *settings) setResizing(join, killAt, side string) error {
+	if join == "" && killAt == "" && side == "" {
+		return nil
+	}
+	s.with = append(s.with, resizing)
+	s.resize = resize.Choices{KillAt: words(killAt), Side: side}
+	errs := []error{known("step", resize.Steps, s.resize.KillAt...)}
+	if join != "" {
+		s.resize.Join = resize.Kind("add-" + join)
+		errs = append(errs, known("role", []string{"voter", "learner"}, join))
+	}
+	if side != "" {
+		errs = append(errs, known("side", resize.Sides, side))
+	}
+	return errors.Join(errs...)
+}
+
+func (s *settings) setAbuses(list string) error {
+	if s.abuses = words(list); s.abuses != nil {
+		s.with = append(s.with, rogueTenant)
+	}
+	return known("abuse", rogue.Names(cluster.Setup{ControlPlane: s.controlPlane}), s.abuses...)
+}
+
+func (s *settings) setConditions(with, without string) error {
+	names := conditionNames(s.server)
+	s.with = append(s.with, words(with)...)
+	if without == "all" {
+		s.without = names
+		return known("condition", names, s.with...)
+	}
+	s.without = words(without)
+	for _, name := range s.without {
+		if slices.Contains(s.with, name) {
+			return fmt.Errorf("--without names the condition %s, which another option asks for", name)
+		}
+	}
+	return known("condition", names, slices.Concat(s.with, s.without)...)
+}
+
+func known(what string, all []string, names ...string) error {
+	for _, name := range names {
+		if !slices.Contains(all, name) {
+			return fmt.Errorf("unknown %s %q; there are %s", what, name, strings.Join(all, ", "))
+		}
+	}
+	return nil
 }
 
 func absolute(paths []string) ([]string, error) {
@@ -112,6 +186,13 @@ func absolute(paths []string) ([]string, error) {
 	return paths, nil
 }
 
+// words returns the distinct words of a list that is separated by commas, or nil if it has none.
 func words(list string) []string {
-	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
+	var distinct []string
+	for word := range strings.SplitSeq(list, ",") {
+		if word != "" && !slices.Contains(distinct, word) {
+			distinct = append(distinct, word)
+		}
+	}
+	return distinct
 }

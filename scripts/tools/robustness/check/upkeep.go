@@ -14,16 +14,18 @@ const (
 	gone = "required revision has been compacted"
 	// oldUsers is what a call is refused with if users or roles change meanwhile.
 	oldUsers = "revision of auth store is old"
+	// notForLearners is the error of a call that a learner doesn't serve.
+	notForLearners = "not supported for learner"
 )
 
 // Refusals checks that calls are refused only for leases that have ended, which Leases looks at, for permissions, which Permits
-// looks at, for users that change, and for history that somebody wanted to be dropped.
+// looks at, for users that change, by learners, and for history that somebody wanted to be dropped.
 func Refusals(calls []history.Call, compactions []history.Compaction) []Violation {
 	var found []Violation
 	for i := range calls {
 		call := &calls[i]
 		if call.Fate != history.Refused || strings.Contains(call.Error, NoLease) || strings.Contains(call.Error, oldUsers) ||
-			call.Guest && strings.Contains(call.Error, denied) {
+			call.Guest && strings.Contains(call.Error, denied) || call.Learner && strings.Contains(call.Error, notForLearners) {
 			continue
 		}
 		old := call.Request.Then[0].Revision

@@ -5,21 +5,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"io.lattice/tools/robustness/disk"
 	"io.lattice/tools/robustness/wire"
 )
 
 // Patience is how long anything may take that has to come in the end. On the busiest machine only what hangs takes longer.
-const Patience = 10 * time.Minute
+// It is set once, before any cluster exists.
+var Patience = 10 * time.Minute
 
 const (
 	// Ports are the same on all nodes, which have addresses of their own. None is one that the system gives to a connection.
@@ -36,9 +35,9 @@ type Server interface {
 	// Name of the product.
 	Name() string
 	// Prepare writes what a node needs before it starts without data.
-	Prepare(node *Node, all []*Node) error
+	Prepare(node *Node, c *Cluster) error
 	// Command runs a node in the foreground.
-	Command(node *Node, all []*Node) (arguments, environment []string)
+	Command(node *Node, c *Cluster) (arguments, environment []string)
 	// Preloads are the libraries that the nodes' processes are to load before all others, by which disks and clocks misbehave.
 	Preloads() []string
 	// Upgrades tells whether there is a newer version.
@@ -49,93 +48,101 @@ type Server interface {
 	SharedStreams() bool
 }
 
-// Node is a member with its process.
-type Node struct {
-	Name string
-	// Place on the wire.
-	Place int
-	Host  string
-	// Dir has what is kept of the node; its data are on Disk.
-	Dir   string
-	Disk  *disk.Disk
-	Clock *Clock
-
-	process *process
-	// excused nodes may end by themselves.
-	excused bool
-	// removed nodes aren't members, and joining ones have become members later than others.
-	removed bool
-	joining bool
-	// newer nodes run the next version.
-	newer bool
-	probe *clientv3.Client
-}
-
-// Endpoint is where clients reach the node.
-func (n *Node) Endpoint() string { return fmt.Sprintf("http://%s:%d", n.Host, clientPort) }
-
-// Log is the file with what the node's processes print.
-func (n *Node) Log() string { return filepath.Join(n.Dir, "log") }
-
-// Cluster is a number of nodes. Only one goroutine may use it.
-type Cluster struct {
+// Setup describes a cluster.
+type Setup struct {
 	Server Server
-	Nodes  []*Node
-	Wire   *wire.Wire
-	// Secured: clients have to say who they are.
-	Secured bool
+	// Size is the number of nodes at the start, and Spares the number of nodes that may be added.
+	Size, Spares int
+	// TenantSpecs begin with the default tenant.
+	TenantSpecs []TenantSpec
+	// ControlPlane is the etcd program that keeps the manifest; empty for a standalone cluster.
+	ControlPlane string
+	// TLS secures all connections, with certificates on both sides.
+	TLS bool
+	// SmallHeap gives the nodes a heap of 128 MiB.
+	SmallHeap bool
+	// LongLog keeps the server's default length of the log, so that nodes mostly catch up from it.
+	// Otherwise a node needs a snapshot after a short absence.
+	LongLog bool
 }
 
-// New prepares a cluster in an empty directory, without starting it.
-func New(server Server, size int, dir string) (*Cluster, error) {
-	connected, err := wire.New(size)
+// Cluster is a number of nodes. Goroutines that start or stop nodes at the same time, or change their
+// disks, have to use Exclusively.
+type Cluster struct {
+	Setup
+	Nodes []*Node
+	// Tenants begin with the default tenant.
+	Tenants []*Tenant
+	Wire    *wire.Wire
+
+	dir string
+	// places counts the nodes that the cluster has had.
+	places    int
+	authority *authority
+	plane     *controlPlane
+	mu        sync.Mutex
+}
+
+// New prepares a cluster in an empty directory, without starting its nodes.
+func New(setup Setup, dir string) (*Cluster, error) {
+	connected, err := wire.New(setup.Size + setup.Spares)
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{Server: server, Wire: connected}
-	for i := range size {
-		name := fmt.Sprintf("n%d", i+1)
-		c.Nodes = append(c.Nodes, &Node{Name: name, Place: i, Host: connected.Address(i), Dir: filepath.Join(dir, name)})
+	c := &Cluster{Setup: setup, Wire: connected, dir: dir}
+	for _, spec := range setup.TenantSpecs {
+		c.Tenants = append(c.Tenants, &Tenant{TenantSpec: spec, Cluster: c, probes: map[*Node]*clientv3.Client{}})
 	}
-	for _, node := range c.Nodes {
-		if err := node.setUp(); err != nil {
+	if setup.TLS {
+		if c.authority, err = newAuthority(setup.TenantSpecs); err != nil {
 			return nil, err
 		}
-		if err := server.Prepare(node, c.Nodes); err != nil {
+	}
+	for range setup.Size {
+		if _, err := c.newNode(); err != nil {
+			return nil, err
+		}
+	}
+	if setup.ControlPlane != "" {
+		if c.plane, err = startControlPlane(c); err != nil {
+			return nil, err
+		}
+	}
+	for _, node := range c.Nodes {
+		if err := c.Server.Prepare(node, c); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
 }
 
-func (n *Node) setUp() (err error) {
-	if err = os.MkdirAll(n.Dir, 0o755); err != nil {
-		return err
+// Tenant returns the tenant of that name, or nil if the cluster has none.
+func (c *Cluster) Tenant(name string) *Tenant {
+	for _, t := range c.Tenants {
+		if t.Name == name {
+			return t
+		}
 	}
-	if n.Disk, err = disk.New(n.Dir); err != nil {
-		return err
-	}
-	if n.Clock, err = newClock(n.Dir); err != nil {
-		return err
-	}
-	n.probe, err = connect("", []string{n.Endpoint()})
-	return err
+	return nil
 }
 
-// Start runs a member's process, if it doesn't run. It fails if the process before has ended by itself without an excuse.
+// Exclusively calls do while no other caller changes the nodes' processes or disks.
+func (c *Cluster) Exclusively(do func() error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return do()
+}
+
+// Start runs a member's process, if it doesn't run. It fails with an EndedError if the process before
+// has ended by itself without an excuse.
 func (c *Cluster) Start(node *Node) error {
-	if node.removed {
+	if node.removed || node.process.running() {
 		return nil
 	}
-	if node.process != nil {
-		if node.process.running() {
-			return nil
-		}
-		if err := node.surprise(); err != nil {
-			return err
-		}
+	if err := node.surprise(); err != nil {
+		return err
 	}
-	arguments, environment := c.Server.Command(node, c.Nodes)
+	arguments, environment := c.Server.Command(node, c)
 	if libraries := c.Server.Preloads(); len(libraries) > 0 {
 		environment = append(environment, "LD_PRELOAD="+strings.Join(libraries, " "))
 		environment = append(append(environment, node.Disk.Environment()...), node.Clock.environment()...)
@@ -150,23 +157,13 @@ func (c *Cluster) Start(node *Node) error {
 	return nil
 }
 
-// surprise is an error if the node's process has ended by itself and had no reason to.
-func (n *Node) surprise() error {
-	if how, ended := n.process.endedByItself(); ended && !n.excused {
-		return fmt.Errorf("%s ended by itself, %s:\n%s", n.Name, how, tail(n.Log(), logTailSize))
-	}
-	return nil
-}
-
 // Excuse lets the node end by itself until the cluster is ready again, because of what is about to befall it.
 func (c *Cluster) Excuse(node *Node) { node.excused = true }
 
-// Kill sends SIGKILL and waits for the process' end.
+// Kill sends SIGKILL and waits for the process' end. It fails with an EndedError if the process has
+// already ended by itself without an excuse.
 func (c *Cluster) Kill(node *Node) error {
-	if node.process == nil {
-		return nil
-	}
-	return node.process.kill()
+	return errors.Join(node.process.kill(), node.surprise())
 }
 
 // Pause stops the node's process, which keeps its connections.
@@ -174,88 +171,6 @@ func (c *Cluster) Pause(node *Node) { node.process.signal(syscall.SIGSTOP) }
 
 // Resume lets a paused process go on.
 func (c *Cluster) Resume(node *Node) { node.process.signal(syscall.SIGCONT) }
-
-// BehindError tells of a node that names an older revision than another did before: it stores something else, or its reads are
-// stale.
-type BehindError struct {
-	Node             string
-	Revision, Newest int64
-}
-
-func (e *BehindError) Error() string {
-	return fmt.Sprintf("%s answers with revision %d, after another node did with %d", e.Node, e.Revision, e.Newest)
-}
-
-// AwaitReady waits until every node answers a linearizable read, and returns the revision that the last one named. It fails with
-// a BehindError if that isn't the newest. Nodes that have ended with an excuse are started, and those that were removed become
-// members again.
-func (c *Cluster) AwaitReady(ctx context.Context) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, Patience)
-	defer cancel()
-	for _, node := range c.Nodes {
-		if err := c.revive(node); err != nil {
-			return 0, err
-		}
-	}
-	for _, node := range c.Nodes {
-		if node.removed {
-			if err := c.rejoin(ctx, node); err != nil {
-				return 0, err
-			}
-		}
-	}
-	var newest int64
-	// Twice, so that each node is asked after all others.
-	for _, node := range slices.Concat(c.Nodes, c.Nodes) {
-		revision, err := c.awaitReady(ctx, node)
-		if err != nil {
-			return 0, err
-		}
-		if revision < newest {
-			return 0, &BehindError{node.Name, revision, newest}
-		}
-		newest = revision
-	}
-	for _, node := range c.Nodes {
-		node.excused = false
-	}
-	return newest, nil
-}
-
-// revive starts a member after the end of all faults. If it has ended because of one, it has no excuse to end again. A node that
-// isn't a member yet stays as it is.
-func (c *Cluster) revive(node *Node) error {
-	ended := node.process != nil && !node.process.running() && !node.removed
-	if err := c.Start(node); err != nil {
-		return err
-	}
-	if ended {
-		node.excused = false
-	}
-	return nil
-}
-
-func (c *Cluster) awaitReady(ctx context.Context, node *Node) (int64, error) {
-	for {
-		attempt, cancel := context.WithTimeout(ctx, probeLimit)
-		answer, err := node.probe.Get(attempt, "probe")
-		cancel()
-		if err == nil {
-			return answer.Header.Revision, nil
-		}
-		// Any of them may be what this one waits for.
-		for _, each := range c.Nodes {
-			if err := c.revive(each); err != nil {
-				return 0, err
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return 0, fmt.Errorf("%s doesn't serve within %v: %w\n%s", node.Name, Patience, err, tail(node.Log(), logTailSize))
-		case <-time.After(probePause):
-		}
-	}
-}
 
 // Leader is the node that calls itself leader in the highest term of those that answer, a majority at least; nil if none does.
 func (c *Cluster) Leader(ctx context.Context) *Node {
@@ -269,7 +184,7 @@ func (c *Cluster) Leader(ctx context.Context) *Node {
 	answers := make(chan answer, len(c.Nodes))
 	for _, node := range c.Nodes {
 		go func() {
-			status, err := node.probe.Status(ctx, node.Endpoint())
+			status, err := node.probe().Status(ctx, node.Endpoint())
 			answers <- answer{node, status, err}
 		}()
 	}
@@ -293,14 +208,11 @@ func (c *Cluster) Leader(ctx context.Context) *Node {
 	return leader
 }
 
-// Probe is a client of the node alone.
-func (n *Node) Probe() *clientv3.Client { return n.probe }
-
 // Keep copies what the nodes have stored to where it outlives them. It is for the end.
 func (c *Cluster) Keep() error {
 	var errs []error
 	for _, node := range c.Nodes {
-		errs = append(errs, c.Kill(node), node.Disk.Keep(filepath.Join(node.Dir, "kept")))
+		errs = append(errs, node.process.kill(), node.Disk.Keep(filepath.Join(node.Dir, "kept")))
 	}
 	return errors.Join(errs...)
 }
@@ -309,7 +221,10 @@ func (c *Cluster) Keep() error {
 func (c *Cluster) Close() error {
 	var errs []error
 	for _, node := range c.Nodes {
-		errs = append(errs, c.Kill(node), node.probe.Close(), node.Disk.Close())
+		errs = append(errs, c.release(node))
+	}
+	if c.plane != nil {
+		errs = append(errs, c.plane.close())
 	}
 	c.Wire.Close()
 	return errors.Join(errs...)

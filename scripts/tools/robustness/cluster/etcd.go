@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"path/filepath"
 	"strings"
 )
@@ -15,39 +14,44 @@ type Etcd struct {
 func (e Etcd) Name() string { return "etcd" }
 
 // Prepare has nothing to do: all is on the command line.
-func (e Etcd) Prepare(*Node, []*Node) error { return nil }
+func (e Etcd) Prepare(*Node, *Cluster) error { return nil }
 
 // Command runs a member.
-func (e Etcd) Command(node *Node, all []*Node) (arguments, environment []string) {
-	peers := make([]string, len(all))
-	for i, peer := range all {
-		peers[i] = peer.Name + "=" + peerURL(peer)
+func (e Etcd) Command(node *Node, c *Cluster) (arguments, environment []string) {
+	peers := make([]string, len(c.Nodes))
+	for i, peer := range c.Nodes {
+		peers[i] = peer.Name + "=" + peer.peerURL()
 	}
 	state := "new"
 	if node.joining {
 		state = "existing"
 	}
-	return []string{
+	arguments = []string{
 		e.Program,
 		"--name=" + node.Name,
 		"--data-dir=" + filepath.Join(node.Disk.Data, "etcd"),
 		"--listen-client-urls=" + node.Endpoint(),
 		"--advertise-client-urls=" + node.Endpoint(),
-		"--listen-peer-urls=" + peerURL(node),
-		"--initial-advertise-peer-urls=" + peerURL(node),
+		"--listen-peer-urls=" + node.peerURL(),
+		"--initial-advertise-peer-urls=" + node.peerURL(),
 		"--initial-cluster-token=robustness",
 		"--initial-cluster=" + strings.Join(peers, ","),
 		"--initial-cluster-state=" + state,
 		"--log-level=warn",
 		"--bcrypt-cost=4",
 		"--watch-progress-notify-interval=500ms",
-		// Nodes that were away for a short time need a snapshot.
-		"--snapshot-count=100",
-		"--snapshot-catchup-entries=10",
-	}, nil
+	}
+	if !c.LongLog {
+		arguments = append(arguments, "--snapshot-count=100", "--snapshot-catchup-entries=10")
+	}
+	if c.TLS {
+		chain, key, ca := node.tlsFiles()
+		for _, port := range []string{"--", "--peer-"} {
+			arguments = append(arguments, port+"cert-file="+chain, port+"key-file="+key, port+"trusted-ca-file="+ca, port+"client-cert-auth")
+		}
+	}
+	return arguments, nil
 }
-
-func peerURL(node *Node) string { return fmt.Sprintf("http://%s:%d", node.Host, peerPort) }
 
 // SharedStreams is false: etcd 3.7.3 may send progress that it has noted for the watches of a stream after another one was
 // created there, whose events are still to come.

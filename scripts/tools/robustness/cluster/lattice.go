@@ -20,39 +20,36 @@ type Lattice struct {
 func (l Lattice) Name() string { return "Lattice" }
 
 // Prepare writes the node's configuration.
-func (l Lattice) Prepare(node *Node, all []*Node) error {
-	peers := make([]string, len(all))
-	for i, peer := range all {
-		peers[i] = fmt.Sprintf("%q", fmt.Sprintf("%s=%s:%d", peer.Name, peer.Host, peerPort))
+func (l Lattice) Prepare(node *Node, c *Cluster) error {
+	security := "insecure = true"
+	if c.TLS {
+		chain, key, ca := node.tlsFiles()
+		security = fmt.Sprintf("tls_chain_path = %q\ntls_key_path = %q\nclient_ca_path = %q", chain, key, ca)
 	}
-	state := "new"
-	if node.joining {
-		state = "existing"
+	logLength := "snapshot_threshold_entries = 100\nlog_retained_entries = 10"
+	if c.LongLog {
+		logLength = ""
 	}
 	text := fmt.Sprintf(`[cluster]
 name = "robustness"
 node_id = %q
-raft_bind = "%s:%d"
-peers = [%s]
+raft_bind = %q
 client_urls = [%q]
-initial_state = %q
-
+%s
 [listeners.grpc]
-bind = "%s:%d"
-insecure = true
+bind = %q
+%s
 
 [paths]
 data_dir = %q
 wal_dir = %q
 
-# Nodes that were away for a short time need a snapshot.
 [raft]
 # A leader that is cut off often learns it only when there has been another one for a while.
 election_timeout_min_ms = 500
 election_timeout_max_ms = 2500
-snapshot_threshold_entries = 100
-log_retained_entries = 10
 segment_size_bytes = 4194304
+%s
 
 [auth]
 bcrypt_cost = 4
@@ -64,16 +61,44 @@ watch_progress_interval_ms = 500
 metrics_bind = "%s:%d"
 json_logs = false
 slow_request_ms = 0
-`, node.Name, node.Host, peerPort, strings.Join(peers, ", "), node.Endpoint(), state, node.Host, clientPort,
-		filepath.Join(node.Disk.Data, "data"), filepath.Join(node.Disk.Data, "wal"), node.Host, metricsPort)
+`, node.Name, node.peerAddress(), node.Endpoint(), membersAndTenants(node, c), node.Address(), security,
+		filepath.Join(node.Disk.Data, "data"), filepath.Join(node.Disk.Data, "wal"), logLength, node.Host, metricsPort)
 	return os.WriteFile(l.config(node), []byte(text), 0o644)
+}
+
+// membersAndTenants returns the end of the table [cluster], and the tables that go with it.
+func membersAndTenants(node *Node, c *Cluster) string {
+	if c.plane != nil {
+		return fmt.Sprintf("\n[control_plane]\nmode = \"clustor\"\nendpoints = [%q]\n", c.plane.endpoint)
+	}
+	peers := make([]string, len(c.Nodes))
+	for i, peer := range c.Nodes {
+		peers[i] = fmt.Sprintf("%q", peer.Name+"="+peer.peerAddress())
+	}
+	state := "new"
+	if node.joining {
+		state = "existing"
+	}
+	text := fmt.Sprintf("peers = [%s]\ninitial_state = %q\n", strings.Join(peers, ", "), state)
+	for _, t := range c.Tenants[1:] {
+		text += fmt.Sprintf("\n[tenants.tenant.%s]\nidentities = [%q]\n", t.Name, t.Name)
+		if t.QuotaBytes != 0 {
+			text += fmt.Sprintf("backend_quota_bytes = %d\nqps_limit = %d\n", t.QuotaBytes, t.RequestsPerSecond)
+		}
+	}
+	return text
 }
 
 func (l Lattice) config(node *Node) string { return filepath.Join(node.Dir, "lattice.toml") }
 
 // Command runs a node as the distribution does. What its processes cost is their start, so they compile little.
-func (l Lattice) Command(node *Node, _ []*Node) (arguments, environment []string) {
-	options := "-Xms64m -Xmx400m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 " + os.Getenv("LATTICE_JAVA_OPTS")
+func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []string) {
+	heap := "-Xmx400m -XX:+UseSerialGC"
+	if c.SmallHeap {
+		// What fits into a heap depends on the collector, so these nodes keep the distribution's.
+		heap = "-Xmx128m"
+	}
+	options := "-Xms64m " + heap + " -XX:TieredStopAtLevel=1 " + os.Getenv("LATTICE_JAVA_OPTS")
 	environment = []string{"LATTICE_JAVA_OPTS=" + options}
 	if node.newer {
 		environment = append(environment, "JAVA_TOOL_OPTIONS=-Xbootclasspath/a:"+l.Newer)

@@ -7,12 +7,12 @@ import (
 )
 
 // AwaitLeaseEnds waits until no node has any of these leases, whose time is over.
-func (c *Cluster) AwaitLeaseEnds(ctx context.Context, over map[int64]bool) error {
+func (t *Tenant) AwaitLeaseEnds(ctx context.Context, over map[int64]bool) error {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	for _, node := range c.Nodes {
+	for _, node := range t.Cluster.Nodes {
 		for {
-			left, err := node.leasesOf(ctx, over)
+			left, err := t.leasesOf(ctx, node, over)
 			if left == 0 && err == nil {
 				break
 			}
@@ -27,8 +27,8 @@ func (c *Cluster) AwaitLeaseEnds(ctx context.Context, over map[int64]bool) error
 }
 
 // leasesOf returns one of some leases that the node still has; 0 if it has none.
-func (n *Node) leasesOf(ctx context.Context, some map[int64]bool) (int64, error) {
-	all, err := n.probe.Leases(ctx)
+func (t *Tenant) leasesOf(ctx context.Context, node *Node, some map[int64]bool) (int64, error) {
+	all, err := t.Probe(node).Leases(ctx)
 	if err != nil {
 		return 0, err
 	}

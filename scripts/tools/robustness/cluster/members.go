@@ -17,7 +17,7 @@ func (c *Cluster) Lose(node *Node) error {
 	return errors.Join(c.Kill(node), node.Disk.Wipe())
 }
 
-// Remove asks another node to take a member out, and loses the member. It comes back by AwaitReady.
+// Remove asks another node to take a member out, and loses the member. It comes back by Recover.
 func (c *Cluster) Remove(ctx context.Context, node *Node) error {
 	node.removed = true
 	for _, other := range c.Nodes {
@@ -30,7 +30,7 @@ func (c *Cluster) Remove(ctx context.Context, node *Node) error {
 	return c.Lose(node)
 }
 
-// Return adds a member that was removed, if the others can do that now. Else AwaitReady does it.
+// Return adds a member that was removed, if the others can do that now. Else Recover does it.
 func (c *Cluster) Return(ctx context.Context, node *Node) error {
 	for _, other := range c.Nodes {
 		if other == node || other.removed || !other.process.running() {
@@ -39,7 +39,7 @@ func (c *Cluster) Return(ctx context.Context, node *Node) error {
 		if c.replace(ctx, other, node) != nil {
 			return nil
 		}
-		return c.admit(node)
+		return c.Admit(node)
 	}
 	return nil
 }
@@ -55,14 +55,14 @@ func (c *Cluster) replace(ctx context.Context, other, node *Node) error {
 	return c.allKnow(ctx, node)
 }
 
-// admit lets the node start as one that was added.
-func (c *Cluster) admit(node *Node) error {
+// Admit starts a node that was added to the members.
+func (c *Cluster) Admit(node *Node) error {
 	if !slices.ContainsFunc(c.Nodes, func(other *Node) bool { return other != node && !other.newer }) {
 		// The cluster may have been upgraded without this node.
 		node.newer = true
 	}
-	node.removed, node.joining = false, true
-	if err := c.Server.Prepare(node, c.Nodes); err != nil {
+	node.removed, node.joining, node.process = false, true, nil
+	if err := c.Server.Prepare(node, c); err != nil {
 		return err
 	}
 	return c.Start(node)
@@ -72,13 +72,13 @@ func (c *Cluster) admit(node *Node) error {
 func (n *Node) takeOut(ctx context.Context, other *Node) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	members, err := n.probe.MemberList(ctx)
+	members, err := n.probe().MemberList(ctx)
 	if err != nil {
 		return err
 	}
 	for _, member := range members.Members {
 		if isAt(member, other) {
-			if _, err := n.probe.MemberRemove(ctx, member.ID); err != nil {
+			if _, err := n.probe().MemberRemove(ctx, member.ID); err != nil {
 				return err
 			}
 		}
@@ -87,7 +87,7 @@ func (n *Node) takeOut(ctx context.Context, other *Node) error {
 }
 
 func isAt(member *pb.Member, node *Node) bool {
-	return len(member.PeerURLs) == 1 && member.PeerURLs[0] == peerURL(node)
+	return len(member.PeerURLs) == 1 && member.PeerURLs[0] == node.peerURL()
 }
 
 // rejoin adds a node that was removed, as a member without data.
@@ -99,7 +99,7 @@ func (c *Cluster) rejoin(ctx context.Context, node *Node) error {
 		if other == node {
 			continue
 		}
-		if err := c.revive(other); err != nil {
+		if err := c.Revive(); err != nil {
 			return err
 		}
 		err := c.replace(ctx, other, node)
@@ -112,7 +112,7 @@ func (c *Cluster) rejoin(ctx context.Context, node *Node) error {
 		case <-time.After(probePause):
 		}
 	}
-	return c.admit(node)
+	return c.Admit(node)
 }
 
 // allKnow lets each of the others learn of a new member: etcd's takes its id from any of them, who may still know a former one.
@@ -121,7 +121,7 @@ func (c *Cluster) allKnow(ctx context.Context, member *Node) error {
 	defer cancel()
 	for _, other := range c.Nodes {
 		if other != member {
-			if _, err := other.probe.MemberList(ctx); err != nil {
+			if _, err := other.probe().MemberList(ctx); err != nil {
 				return err
 			}
 		}
@@ -132,6 +132,6 @@ func (c *Cluster) allKnow(ctx context.Context, member *Node) error {
 func (n *Node) takeIn(ctx context.Context, other *Node) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	_, err := n.probe.MemberAdd(ctx, []string{peerURL(other)})
+	_, err := n.probe().MemberAdd(ctx, []string{other.peerURL()})
 	return err
 }

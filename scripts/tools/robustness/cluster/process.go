@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// process is a server that runs, with all that it has started.
+// process is a server that runs, with all that it has started. A nil process has never run.
 type process struct {
 	command *exec.Cmd
 	ended   chan struct{}
@@ -42,6 +42,9 @@ func startProcess(arguments, environment []string, log string) (*process, error)
 }
 
 func (p *process) running() bool {
+	if p == nil {
+		return false
+	}
 	select {
 	case <-p.ended:
 		return false
@@ -58,6 +61,9 @@ func (p *process) signal(signal syscall.Signal) {
 }
 
 func (p *process) kill() error {
+	if p == nil {
+		return nil
+	}
 	p.mu.Lock()
 	p.killed = p.killed || p.running()
 	p.mu.Unlock()
@@ -70,14 +76,17 @@ func (p *process) kill() error {
 	}
 }
 
-// endedByItself describes the end of a process that nobody killed.
-func (p *process) endedByItself() (string, bool) {
+// endedByItself returns the state of a process that has ended without being killed, or else nil.
+func (p *process) endedByItself() *os.ProcessState {
+	if p == nil {
+		return nil
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.killed || p.running() {
-		return "", false
+		return nil
 	}
-	return p.command.ProcessState.String(), true
+	return p.command.ProcessState
 }
 
 // tail is the end of a file.

@@ -16,13 +16,13 @@ const sameTime = 30 * time.Second
 
 // ReadAll has every node's content at a revision that all nodes have, after the same compaction. Leases may end meanwhile: it waits until
 // all nodes have the same, but not forever.
-func (c *Cluster) ReadAll(ctx context.Context, revision int64) ([]history.Content, error) {
+func (t *Tenant) ReadAll(ctx context.Context, revision int64) ([]history.Content, error) {
 	for began := time.Now(); ; time.Sleep(probePause) {
-		contents := make([]history.Content, len(c.Nodes))
+		contents := make([]history.Content, len(t.Cluster.Nodes))
 		compacted, same := true, true
-		for i, node := range c.Nodes {
+		for i, node := range t.Cluster.Nodes {
 			contents[i].Node = node.Name
-			if err := node.read(ctx, revision, &contents[i]); err != nil {
+			if err := read(ctx, t.Probe(node), revision, &contents[i]); err != nil {
 				return nil, fmt.Errorf("%s can't be read at revision %d: %w", node.Name, revision, err)
 			}
 			compacted = compacted && contents[i].Compacted == contents[0].Compacted
@@ -37,22 +37,22 @@ func (c *Cluster) ReadAll(ctx context.Context, revision int64) ([]history.Conten
 	}
 }
 
-func (n *Node) read(ctx context.Context, revision int64, content *history.Content) error {
+func read(ctx context.Context, client *clientv3.Client, revision int64, content *history.Content) error {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	all, err := n.probe.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithRev(revision), clientv3.WithSerializable())
+	all, err := client.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithRev(revision), clientv3.WithSerializable())
 	if err != nil {
 		return err
 	}
 	for _, kv := range all.Kvs {
 		content.KVs = append(content.KVs, history.FromEtcd(kv))
 	}
-	hash, err := n.probe.HashKV(ctx, n.Endpoint(), revision)
+	hash, err := client.HashKV(ctx, client.Endpoints()[0], revision)
 	if err != nil {
 		return err
 	}
 	content.Hash, content.Compacted = hash.Hash, hash.CompactRevision
-	leases, err := n.probe.Leases(ctx)
+	leases, err := client.Leases(ctx)
 	if err != nil {
 		return err
 	}
@@ -60,33 +60,33 @@ func (n *Node) read(ctx context.Context, revision int64, content *history.Conten
 		content.Leases = append(content.Leases, int64(lease.ID))
 	}
 	slices.Sort(content.Leases)
-	content.Rights, err = n.rights(ctx)
+	content.Rights, err = rights(ctx, client)
 	return err
 }
 
-func (n *Node) rights(ctx context.Context) ([]string, error) {
-	users, err := n.probe.UserList(ctx)
+func rights(ctx context.Context, client *clientv3.Client) ([]string, error) {
+	users, err := client.UserList(ctx)
 	if err != nil {
 		return nil, err
 	}
-	status, err := n.probe.AuthStatus(ctx)
+	status, err := client.AuthStatus(ctx)
 	if err != nil {
 		return nil, err
 	}
 	rights := []string{fmt.Sprint("revision ", status.AuthRevision)}
 	for _, name := range users.Users {
-		user, err := n.probe.UserGet(ctx, name)
+		user, err := client.UserGet(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		rights = append(rights, fmt.Sprintf("user %s has %v", name, user.Roles))
 	}
-	roles, err := n.probe.RoleList(ctx)
+	roles, err := client.RoleList(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range roles.Roles {
-		role, err := n.probe.RoleGet(ctx, name)
+		role, err := client.RoleGet(ctx, name)
 		if err != nil {
 			return nil, err
 		}

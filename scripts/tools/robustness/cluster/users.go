@@ -9,7 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// The users of a secured cluster. Each one's password is the name, and so is the role.
+// The users of a secured tenant. Each one's password is the name, and so is the role.
 const (
 	// Root may do everything.
 	Root = "root"
@@ -20,10 +20,10 @@ const (
 )
 
 // Secure makes the users, and demands from now on that clients say who they are.
-func (c *Cluster) Secure(ctx context.Context) error {
+func (t *Tenant) Secure(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	admin := c.Nodes[0].probe
+	admin := t.Probe(t.Cluster.Nodes[0])
 	for _, user := range []string{Root, Worker, Guest} {
 		_, userErr := admin.UserAdd(ctx, user, user)
 		_, roleErr := admin.RoleAdd(ctx, user)
@@ -38,26 +38,21 @@ func (c *Cluster) Secure(ctx context.Context) error {
 	if _, err := admin.AuthEnable(ctx); err != nil {
 		return err
 	}
-	c.Secured = true
-	for _, node := range c.Nodes {
-		probe, err := c.Connect(Root, node)
-		if err != nil {
+	t.Secured = true
+	for _, node := range t.Cluster.Nodes {
+		if err := t.openProbe(node); err != nil {
 			return err
 		}
-		if err := node.probe.Close(); err != nil {
-			return err
-		}
-		node.probe = probe
 	}
 	return nil
 }
 
 // Permit lets the guest use some keys, or forbids it. Both may be so already.
-func (c *Cluster) Permit(ctx context.Context, node *Node, allowed bool, from, end string) error {
+func (t *Tenant) Permit(ctx context.Context, node *Node, allowed bool, from, end string) error {
 	var err error
 	if allowed {
-		_, err = node.probe.RoleGrantPermission(ctx, Guest, from, end, clientv3.PermissionType(clientv3.PermReadWrite))
-	} else if _, err = node.probe.RoleRevokePermission(ctx, Guest, from, end); errors.Is(err, rpctypes.ErrPermissionNotGranted) {
+		_, err = t.Probe(node).RoleGrantPermission(ctx, Guest, from, end, clientv3.PermissionType(clientv3.PermReadWrite))
+	} else if _, err = t.Probe(node).RoleRevokePermission(ctx, Guest, from, end); errors.Is(err, rpctypes.ErrPermissionNotGranted) {
 		return nil
 	}
 	return err

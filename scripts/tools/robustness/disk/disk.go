@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	roomy     = "2g"
+	roomy     = "4g"
 	pageBytes = 4096
 )
 
@@ -75,14 +75,20 @@ func (d *Disk) Fail() error { return d.set(fails, 0) }
 // Hang lets syncs wait.
 func (d *Disk) Hang() error { return d.set(hangs, 0) }
 
+// Used returns the bytes that all files take.
+func (d *Disk) Used() (int64, error) {
+	var found unix.Statfs_t
+	err := unix.Statfs(d.Data, &found)
+	return (int64(found.Blocks) - int64(found.Bfree)) * found.Bsize, err
+}
+
 // Fill leaves room for a few pages.
 func (d *Disk) Fill(pages int64) error {
-	var found unix.Statfs_t
-	if err := unix.Statfs(d.Data, &found); err != nil {
+	used, err := d.Used()
+	if err != nil {
 		return err
 	}
 	d.full.Store(true)
-	used := (int64(found.Blocks) - int64(found.Bfree)) * found.Bsize
 	return d.resize(fmt.Sprint(used + pages*pageBytes))
 }
 

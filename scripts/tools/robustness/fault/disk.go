@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"io.lattice/tools/robustness/cluster"
@@ -85,6 +86,14 @@ func (p *powerCut) Begin(ctx context.Context, c *cluster.Cluster) error {
 		err = errors.Join(err, node.Disk.Cut(p.random))
 	}
 	return err
+}
+
+// CutsPower reports whether a plan has a power cut.
+func CutsPower(plan []Planned) bool {
+	return slices.ContainsFunc(plan, func(p Planned) bool {
+		_, cuts := p.Fault.(*powerCut)
+		return cuts
+	})
 }
 
 // clock moves the time of day, and back.

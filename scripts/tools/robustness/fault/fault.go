@@ -46,16 +46,25 @@ type faultKind struct {
 	// weight says how often it is chosen: faults that end no process cost little, and some defects show only by a few of them.
 	weight int
 	make   func(random *rand.Rand, size int) Fault
-	// can tells whether it can befall a server.
-	can func(cluster.Server) bool
+	// can tells whether it can befall a cluster.
+	can func(cluster.Setup) bool
 	// alone: it changes what the members count on, data that were synced or each other's version, so a round has only one such fault.
 	alone bool
 }
 
-func always(cluster.Server) bool { return true }
+func always(cluster.Setup) bool { return true }
 
 // preloads is what slow and failing disks, power cuts and clocks need.
-func preloads(server cluster.Server) bool { return len(server.Preloads()) > 0 }
+func preloads(setup cluster.Setup) bool { return len(setup.Server.Preloads()) > 0 }
+
+// dispensable reports whether the members are fixed, and a majority is left without one of them.
+func dispensable(setup cluster.Setup) bool { return setup.Spares == 0 && setup.Size >= 3 }
+
+func canLoseDisk(setup cluster.Setup) bool { return dispensable(setup) && setup.Server.Rejoins() }
+
+func canExchange(setup cluster.Setup) bool { return dispensable(setup) && setup.ControlPlane == "" }
+
+func canUpgrade(setup cluster.Setup) bool { return setup.Spares == 0 && setup.Server.Upgrades() }
 
 var kinds = []faultKind{
 	{"kill", 2, newKill, always, false},
@@ -71,16 +80,16 @@ var kinds = []faultKind{
 	{"hung-disk", 2, newHungDisk, preloads, false},
 	{"power-cut", 4, newPowerCut, preloads, false},
 	{"clock", 2, newClock, preloads, false},
-	{"lost-disk", 1, newLostDisk, cluster.Server.Rejoins, true},
-	{"exchange", 1, newExchange, always, true},
-	{"upgrade", 2, newUpgrade, cluster.Server.Upgrades, true},
+	{"lost-disk", 1, newLostDisk, canLoseDisk, true},
+	{"exchange", 1, newExchange, canExchange, true},
+	{"upgrade", 2, newUpgrade, canUpgrade, true},
 }
 
-// Names of the kinds that can befall a server.
-func Names(server cluster.Server) []string {
+// Names of the kinds that can befall a cluster.
+func Names(setup cluster.Setup) []string {
 	var names []string
 	for _, kind := range kinds {
-		if kind.can(server) {
+		if kind.can(setup) {
 			names = append(names, kind.name)
 		}
 	}
@@ -91,8 +100,11 @@ func span(random *rand.Rand, longest time.Duration) time.Duration {
 	return time.Duration(random.Int64N(int64(longest)))
 }
 
-// Plan chooses what happens in a round from some kinds.
+// Plan chooses what happens in a round from some kinds. Without kinds, nothing happens.
 func Plan(random *rand.Rand, size int, names []string) []Planned {
+	if len(names) == 0 {
+		return nil
+	}
 	var plan []Planned
 	changed := false
 	for range atOnceMin + random.IntN(atOnceMax-atOnceMin+1) {

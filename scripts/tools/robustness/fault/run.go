@@ -30,7 +30,7 @@ func Run(ctx context.Context, c *cluster.Cluster, plan []Planned) error {
 			return ctx.Err()
 		case <-time.After(next.at - time.Since(start)):
 		}
-		if err := next.do(ctx, c); err != nil {
+		if err := c.Exclusively(func() error { return next.do(ctx, c) }); err != nil {
 			errs = append(errs, fmt.Errorf("a fault can't be played: %w", err))
 		}
 	}

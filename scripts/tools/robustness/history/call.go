@@ -185,7 +185,9 @@ type Call struct {
 	// Node is the only one that the client talks to; empty: any.
 	Node string `json:"node,omitempty"`
 	// Guest calls are made by a user who may use some keys now and then.
-	Guest   bool    `json:"guest,omitempty"`
+	Guest bool `json:"guest,omitempty"`
+	// Learner is true if the node may have been a learner at the time.
+	Learner bool    `json:"learner,omitempty"`
 	Begin   int64   `json:"begin"`
 	End     int64   `json:"end"`
 	Request Request `json:"ask"`

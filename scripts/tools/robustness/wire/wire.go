@@ -1,5 +1,5 @@
 // Package wire is the network between nodes and clients: each has an interface whose packets this program carries, so that any
-// of them can be lost or late, in one direction alone too.
+// of them can be lost, late or slow, in one direction alone too.
 package wire
 
 import (
@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,10 +21,21 @@ type Condition struct {
 	// Loss is the share of packets that are lost, 0 to 1.
 	Loss  float64
 	Delay time.Duration
+	// BytesPerSecond limits the link's rate; 0 is no limit.
+	BytesPerSecond int
+	// Stalled links hold their packets back.
+	Stalled bool
 }
 
 func (c Condition) and(other Condition) Condition {
-	return Condition{Loss: 1 - (1-c.Loss)*(1-other.Loss), Delay: c.Delay + other.Delay}
+	rate := c.BytesPerSecond
+	if rate == 0 || other.BytesPerSecond != 0 && other.BytesPerSecond < rate {
+		rate = other.BytesPerSecond
+	}
+	return Condition{
+		Loss: 1 - (1-c.Loss)*(1-other.Loss), Delay: c.Delay + other.Delay,
+		BytesPerSecond: rate, Stalled: c.Stalled || other.Stalled,
+	}
 }
 
 // Link is the way from one place to another.
@@ -78,12 +90,32 @@ func New(nodes int) (*Wire, error) {
 // Address of a node.
 func (w *Wire) Address(node int) string { return w.ends[node].address.String() }
 
+// ClientAddress is the address at which nodes reach the clients' side.
+func (w *Wire) ClientAddress() string { return w.Address(len(w.ends) - 1) }
+
+// BetweenNodes returns the links from each node to each other one.
+func (w *Wire) BetweenNodes() []Link {
+	var links []Link
+	for from := range len(w.ends) - 1 {
+		for to := range len(w.ends) - 1 {
+			if from != to {
+				links = append(links, Link{from, to})
+			}
+		}
+	}
+	return links
+}
+
 // Run calls do so that a process that it starts is on the node's side.
 func (w *Wire) Run(node int, do func() error) error { return w.ends[node].namespace.run(do) }
 
 // carry takes packets from one end to the others, until the end is closed.
 func (w *Wire) carry(from int) {
 	source := w.ends[from]
+	queues := make([]queue, len(w.ends))
+	for to := range queues {
+		queues[to].target, queues[to].condition = w.ends[to].device, &source.conditions[to]
+	}
 	packet := make([]byte, packetMax)
 	for {
 		length, err := source.device.Read(packet)
@@ -99,12 +131,12 @@ func (w *Wire) carry(from int) {
 		condition := source.conditions[to].Load()
 		switch {
 		case condition.Loss > 0 && rand.Float64() < condition.Loss:
+		case condition.BytesPerSecond > 0 || condition.Stalled:
+			queues[to].add(slices.Clone(packet[:length]))
 		case condition.Delay > 0:
-			late := append([]byte(nil), packet[:length]...)
-			time.AfterFunc(condition.Delay, func() { _, _ = target.Write(late) })
+			deliver(target, slices.Clone(packet[:length]), condition.Delay)
 		default:
-			// A packet that an interface can't take is lost, as on any network.
-			_, _ = target.Write(packet[:length])
+			deliver(target, packet[:length], 0)
 		}
 	}
 }

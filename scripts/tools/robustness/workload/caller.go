@@ -31,12 +31,14 @@ type caller struct {
 	// node is empty for a client of all nodes.
 	node  string
 	guest bool
+	// learner is true if the node may be a learner for a while.
+	learner bool
 }
 
 func (c *caller) call(ctx context.Context, request history.Request) history.Call {
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
-	call := history.Call{Client: c.number, Node: c.node, Guest: c.guest, Request: request, Begin: c.recorder.Now()}
+	call := history.Call{Client: c.number, Node: c.node, Guest: c.guest, Learner: c.learner, Request: request, Begin: c.recorder.Now()}
 	response, err := c.client.Do(ctx, request.ToEtcd())
 	call.End = c.recorder.Now()
 	if err != nil {

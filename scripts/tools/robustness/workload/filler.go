@@ -20,12 +20,13 @@ type filler struct {
 	caller
 	random *rand.Rand
 	seed   uint64
+	pause  time.Duration
 }
 
 func (f *filler) work(ctx context.Context) {
 	for sent := 1; ctx.Err() == nil; sent++ {
 		value := history.LongValue(fmt.Sprintf("%d.%d.%d", f.seed, f.number, sent), fillBytes/2+f.random.IntN(fillBytes))
 		f.call(context.WithoutCancel(ctx), single(history.Step{Do: history.Put, Key: fmt.Sprintf("large%d", f.random.IntN(fillKeys)), Value: value}))
-		rest(ctx, fillPause)
+		rest(ctx, f.pause)
 	}
 }

@@ -14,10 +14,11 @@ import (
 
 const followPause = 10 * time.Millisecond
 
-// Follower watches all keys through one node, for as long as the cluster lives: what followers see is the log that all else is
+// Follower watches all keys through one node, for as long as the node is a member: what followers see is the log that all else is
 // held against. It goes on where it was when its watch ends.
 type Follower struct {
 	recorder *Recorder
+	client   *clientv3.Client
 	node     *cluster.Node
 	number   int
 	stop     context.CancelFunc
@@ -29,9 +30,12 @@ type Follower struct {
 }
 
 // Follow begins with the events after a revision.
-func Follow(recorder *Recorder, node *cluster.Node, after int64) *Follower {
+func Follow(recorder *Recorder, tenant *cluster.Tenant, node *cluster.Node, after int64) *Follower {
 	ctx, stop := context.WithCancel(context.Background())
-	f := &Follower{recorder: recorder, node: node, number: recorder.NewClient(), stop: stop, ended: make(chan struct{}), reached: after}
+	f := &Follower{
+		recorder: recorder, client: tenant.Probe(node), node: node, number: recorder.NewClient(),
+		stop: stop, ended: make(chan struct{}), reached: after,
+	}
 	go func() {
 		defer close(f.ended)
 		for ctx.Err() == nil {
@@ -43,13 +47,12 @@ func Follow(recorder *Recorder, node *cluster.Node, after int64) *Follower {
 
 func (f *Follower) watch(ctx context.Context) {
 	request := history.WatchRequest{Key: "\x00", End: "\x00", Revision: f.reached + 1, Previous: true, Silent: true}
-	client := f.node.Probe()
 	f.mu.Lock()
 	f.watches = append(f.watches, history.Watch{
-		Client: f.number, Node: f.node.Name, User: client.Username, Begin: f.recorder.Now(), Request: request,
+		Client: f.number, Node: f.node.Name, User: f.client.Username, Begin: f.recorder.Now(), Request: request,
 	})
 	f.mu.Unlock()
-	answers := client.Watch(ctx, request.Key, clientv3.WithFromKey(), clientv3.WithRev(request.Revision),
+	answers := f.client.Watch(ctx, request.Key, clientv3.WithFromKey(), clientv3.WithRev(request.Revision),
 		clientv3.WithPrevKV(), clientv3.WithCreatedNotify())
 	for answer := range answers {
 		f.take(history.WatchAnswerFromEtcd(f.recorder.Now(), answer))

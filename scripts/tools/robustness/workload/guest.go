@@ -22,7 +22,7 @@ const (
 // warden grants the guest some keys and takes them away again.
 type warden struct {
 	recorder *Recorder
-	cluster  *cluster.Cluster
+	tenant   *cluster.Tenant
 	random   *rand.Rand
 }
 
@@ -41,9 +41,9 @@ func (w *warden) work(ctx context.Context) {
 func (w *warden) permit(ctx context.Context, allowed bool) error {
 	for deadline := time.Now().Add(cluster.Patience); ; time.Sleep(guestPauseMax) {
 		w.recorder.addPermit(history.Permit{Begin: w.recorder.Now(), Allowed: allowed})
-		node := w.cluster.Nodes[w.random.IntN(len(w.cluster.Nodes))]
+		node := w.tenant.Cluster.Nodes[w.random.IntN(len(w.tenant.Cluster.Nodes))]
 		limited, cancel := context.WithTimeout(context.Background(), callLimit)
-		err := w.cluster.Permit(limited, node, allowed, guestFrom, guestEnd)
+		err := w.tenant.Permit(limited, node, allowed, guestFrom, guestEnd)
 		cancel()
 		if err == nil {
 			w.recorder.permitted()
@@ -75,15 +75,15 @@ func (g *guest) work(ctx context.Context) {
 
 // AwaitRights takes the guest's keys away and gives them back, which has to count on each node at once. After Stop.
 func (w *Workload) AwaitRights() error {
-	if !w.cluster.Secured {
+	if !w.tenant.Secured {
 		return nil
 	}
-	keys := &warden{recorder: w.recorder, cluster: w.cluster, random: w.newRandom()}
+	keys := &warden{recorder: w.recorder, tenant: w.tenant, random: w.newRandom()}
 	for _, allowed := range []bool{false, true} {
 		if err := keys.permit(context.Background(), allowed); err != nil {
 			return err
 		}
-		for _, node := range w.cluster.Nodes {
+		for _, node := range w.tenant.Cluster.Nodes {
 			client, err := w.connect(cluster.Guest, node)
 			if err != nil {
 				return err

@@ -25,6 +25,7 @@ const (
 // keeper does what an operator does now and then: it compacts, defragments, saves snapshots and moves the leader.
 type keeper struct {
 	recorder *Recorder
+	tenant   *cluster.Tenant
 	nodes    []*cluster.Node
 	random   *rand.Rand
 	dir      string
@@ -40,13 +41,13 @@ func (k *keeper) work(ctx context.Context) error {
 		limited, cancel := context.WithTimeout(context.Background(), snapshotLimit)
 		var err error
 		// Whether these work while there are faults is seen by what the nodes store afterwards.
-		switch k.random.IntN(6) {
-		case 0, 1, 2:
+		switch dice := k.random.IntN(6); {
+		case dice < 3:
 			_ = k.compact(limited, node)
-		case 3:
+		case dice == 3 || !k.administers():
 			_, err = k.snapshot(limited, node)
-		case 4:
-			_, _ = node.Probe().Defragment(limited, node.Endpoint())
+		case dice == 4:
+			_, _ = k.tenant.Probe(node).Defragment(limited, node.Endpoint())
 		default:
 			k.moveLeader(limited, node)
 		}
@@ -57,19 +58,24 @@ func (k *keeper) work(ctx context.Context) error {
 	}
 }
 
+// administers reports whether the tenant may do what concerns all tenants.
+func (k *keeper) administers() bool { return k.tenant.Name == cluster.DefaultTenant }
+
 // prove does each once where nothing stands in its way, and fails if it never works.
 func (k *keeper) prove() error {
 	node := k.nodes[k.random.IntN(len(k.nodes))]
 	tasks := map[string]func(context.Context) error{
 		"compaction": func(ctx context.Context) error { return k.compact(ctx, node) },
-		"defragmentation": func(ctx context.Context) error {
-			_, err := node.Probe().Defragment(ctx, node.Endpoint())
-			return err
-		},
 		"snapshot": func(ctx context.Context) error {
 			broken, err := k.snapshot(ctx, node)
 			return errors.Join(broken, err)
 		},
+	}
+	if k.administers() {
+		tasks["defragmentation"] = func(ctx context.Context) error {
+			_, err := k.tenant.Probe(node).Defragment(ctx, node.Endpoint())
+			return err
+		}
 	}
 	for name, task := range tasks {
 		for deadline := time.Now().Add(cluster.Patience); ; time.Sleep(upTo(k.random, failedPauseMax)) {
@@ -99,7 +105,7 @@ func (k *keeper) compact(ctx context.Context, node *cluster.Node) error {
 	if k.random.IntN(2) == 0 {
 		options = append(options, clientv3.WithCompactPhysical())
 	}
-	_, err := node.Probe().Compact(ctx, revision, options...)
+	_, err := k.tenant.Probe(node).Compact(ctx, revision, options...)
 	if err != nil {
 		compaction.Fate = fateOf(err)
 	}
@@ -111,7 +117,7 @@ func (k *keeper) compact(ctx context.Context, node *cluster.Node) error {
 // snapshot saves one and reads it. A stream that breaks off is no snapshot.
 func (k *keeper) snapshot(ctx context.Context, node *cluster.Node) (broken, failed error) {
 	taken := history.Snapshot{Node: node.Name, Begin: k.recorder.Now()}
-	stream, err := node.Probe().Snapshot(ctx)
+	stream, err := k.tenant.Probe(node).Snapshot(ctx)
 	if err != nil {
 		return err, nil
 	}
@@ -136,14 +142,14 @@ func (k *keeper) snapshot(ctx context.Context, node *cluster.Node) (broken, fail
 
 // moveLeader may fail for many reasons; elections are what counts.
 func (k *keeper) moveLeader(ctx context.Context, node *cluster.Node) {
-	status, err := node.Probe().Status(ctx, node.Endpoint())
+	status, err := k.tenant.Probe(node).Status(ctx, node.Endpoint())
 	if err != nil {
 		return
 	}
 	for _, other := range k.nodes {
 		if status.Leader == status.Header.MemberId && other != node {
-			if target, err := other.Probe().Status(ctx, other.Endpoint()); err == nil {
-				_, _ = node.Probe().MoveLeader(ctx, target.Header.MemberId)
+			if target, err := k.tenant.Probe(other).Status(ctx, other.Endpoint()); err == nil {
+				_, _ = k.tenant.Probe(node).MoveLeader(ctx, target.Header.MemberId)
 			}
 			return
 		}

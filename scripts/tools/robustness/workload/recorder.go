@@ -22,6 +22,8 @@ type Recorder struct {
 	clients int
 	// newest revision that a call was answered with.
 	newest int64
+	// written is the start of the latest put that was acknowledged.
+	written int64
 	// followed is the newest that a Follower was told of.
 	followed int64
 	// compacted is the highest that anybody wanted to compact.
@@ -47,6 +49,16 @@ func (r *Recorder) add(call history.Call) {
 	defer r.mu.Unlock()
 	r.seen.Calls = append(r.seen.Calls, call)
 	r.newest = max(r.newest, call.Answer.Revision)
+	if call.Fate == history.Answered && !call.Request.Txn && call.Request.Then[0].Do == history.Put {
+		r.written = max(r.written, call.Begin)
+	}
+}
+
+// LastWrite returns the start of the latest put that was acknowledged.
+func (r *Recorder) LastWrite() time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.start.Add(time.Duration(r.written))
 }
 
 func (r *Recorder) addWatch(watch history.Watch) {

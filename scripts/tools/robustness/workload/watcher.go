@@ -20,6 +20,8 @@ const (
 	watchMax = 4 * time.Second
 	// progressPause is between two requests for a watch's progress.
 	progressPause = 200 * time.Millisecond
+	// abandoned stands in for the last revision when the watchers are to end at once.
+	abandoned = -1
 )
 
 // watcher opens one watch after the other, of all kinds. The last one goes on until it has been told of everything.
@@ -41,7 +43,7 @@ type watcher struct {
 }
 
 func (w *watcher) work() error {
-	for {
+	for w.last.Load() != abandoned {
 		w.begin()
 		watching, stop := context.WithCancel(w.stream())
 		answers := w.client.Watch(watching, w.watch.Request.Key, options(w.watch.Request)...)
@@ -65,6 +67,7 @@ func (w *watcher) work() error {
 			return err
 		}
 	}
+	return nil
 }
 
 // stream is a context whose watches share a stream, as those with the same metadata do.

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -20,10 +22,10 @@ const (
 	watchersPerNode = 2
 )
 
-// Workload is a number of clients at work.
+// Workload is a number of clients of one tenant at work.
 type Workload struct {
 	recorder *Recorder
-	cluster  *cluster.Cluster
+	tenant   *cluster.Tenant
 	seed     uint64
 	random   *rand.Rand
 	// from is the revision from which on history may be read and watched.
@@ -44,39 +46,80 @@ type Workload struct {
 	keeper  *keeper
 }
 
-// Start lets clients of each node and clients of all nodes work until Stop and Finish.
+// Round describes the circumstances of a workload.
+type Round struct {
+	Seed uint64
+	// Staying are the nodes that are members throughout the round.
+	Staying []*cluster.Node
+	// Joining becomes a member during the round, and Leaving is removed. Both may be nil.
+	Joining, Leaving *cluster.Node
+	// Tenants is the number of tenants with a workload. They share the volume of large values.
+	Tenants int
+	// Dir is a place for files.
+	Dir string
+}
+
+// Start lets clients of all nodes work until Stop and Finish. The default tenant has clients of each
+// single node besides.
 //
-// from is a revision from which on history may be read, and dir a place for files.
-func Start(recorder *Recorder, c *cluster.Cluster, seed uint64, from int64, dir string) (*Workload, error) {
+// from is a revision from which on history may be read.
+func Start(recorder *Recorder, tenant *cluster.Tenant, from int64, round Round) (*Workload, error) {
 	ctx, stop := context.WithCancel(context.Background())
-	w := &Workload{recorder: recorder, cluster: c, seed: seed, random: rand.New(rand.NewPCG(seed, 1)), from: from, stop: stop}
-	err := w.startClients(ctx, "", c.Nodes...)
-	for _, node := range c.Nodes {
-		err = errors.Join(err, w.startClients(ctx, node.Name, node))
+	stream := uint64(1 + slices.Index(tenant.Cluster.Tenants, tenant))
+	w := &Workload{
+		recorder: recorder, tenant: tenant, seed: round.Seed, random: rand.New(rand.NewPCG(round.Seed, stream)), from: from, stop: stop,
 	}
-	if c.Secured {
-		err = errors.Join(err, w.startGuest(ctx))
-	}
-	if err != nil {
+	if err := w.startAll(ctx, round); err != nil {
 		w.Stop()
-		return nil, errors.Join(err, w.Finish(1), w.Close())
+		return nil, errors.Join(err, w.Close())
 	}
-	k := &keeper{recorder: recorder, nodes: c.Nodes, random: w.newRandom(), dir: dir}
+	k := &keeper{recorder: recorder, tenant: tenant, nodes: round.Staying, random: w.newRandom(), dir: round.Dir}
 	w.calling.Go(func() { w.failed(k.work(ctx)) })
-	w.keeper = &keeper{recorder: recorder, nodes: c.Nodes, random: w.newRandom(), dir: dir}
+	w.keeper = &keeper{recorder: recorder, tenant: tenant, nodes: round.Staying, random: w.newRandom(), dir: round.Dir}
 	return w, nil
 }
 
-// startClients lets clients of some nodes work, which know them by that name.
-func (w *Workload) startClients(ctx context.Context, name string, nodes ...*cluster.Node) error {
-	client, err := w.connect(cluster.Worker, nodes...)
+func (w *Workload) startAll(ctx context.Context, round Round) error {
+	all, err := w.connect(cluster.Worker, round.Staying...)
 	if err != nil {
 		return err
 	}
+	w.startClients(ctx, all, "")
+	f := &filler{caller: w.newCaller(all, ""), random: w.newRandom(), seed: w.seed, pause: fillPause * time.Duration(round.Tenants)}
+	w.calling.Go(func() { f.work(ctx) })
+	for _, node := range w.tenant.Cluster.Nodes {
+		client, err := w.connect(cluster.Worker, node)
+		if err != nil {
+			return err
+		}
+		if node == round.Joining || node == round.Leaving {
+			// Watches and leases are left out, because the node doesn't serve them throughout.
+			c := w.newCaller(client, node.Name)
+			c.learner = node == round.Joining
+			w.startCaller(ctx, c)
+		} else if w.tenant.Name == cluster.DefaultTenant {
+			w.startClients(ctx, client, node.Name)
+		}
+		if node != round.Leaving {
+			last := w.newCaller(client, node.Name)
+			w.writers = append(w.writers, writer{last, w.newRequests(last)})
+		}
+	}
+	if w.tenant.Secured {
+		return w.startGuest(ctx)
+	}
+	return nil
+}
+
+func (w *Workload) startCaller(ctx context.Context, c caller) {
+	r := w.newRequests(c)
+	w.calling.Go(func() { c.work(ctx, r) })
+}
+
+// startClients starts one set of all kinds of work. name is the client's only node, or empty.
+func (w *Workload) startClients(ctx context.Context, client *clientv3.Client, name string) {
 	for range callersPerNode {
-		c := w.newCaller(client, name)
-		r := w.newRequests(c)
-		w.calling.Go(func() { c.work(ctx, r) })
+		w.startCaller(ctx, w.newCaller(client, name))
 	}
 	l := &leaser{caller: w.newCaller(client, name)}
 	l.requests = w.newRequests(l.caller)
@@ -84,21 +127,13 @@ func (w *Workload) startClients(ctx context.Context, name string, nodes ...*clus
 	p := &prober{caller: w.newCaller(client, name)}
 	p.requests = w.newRequests(p.caller)
 	w.calling.Go(func() { p.work(ctx) })
-	if name != "" {
-		last := w.newCaller(client, name)
-		w.writers = append(w.writers, writer{last, w.newRequests(last)})
-	} else {
-		f := &filler{caller: w.newCaller(client, name), random: w.newRandom(), seed: w.seed}
-		w.calling.Go(func() { f.work(ctx) })
-	}
 	for range watchersPerNode {
 		watcher := &watcher{
 			recorder: w.recorder, client: client, node: name, random: w.newRandom(),
-			oldest: w.from + 1, last: &w.last, shared: w.cluster.Server.SharedStreams(),
+			oldest: w.from + 1, last: &w.last, shared: w.tenant.Cluster.Server.SharedStreams(),
 		}
 		w.watching.Go(func() { w.failed(watcher.work()) })
 	}
-	return nil
 }
 
 // AwaitUpkeep waits until a compaction, a defragmentation and a snapshot have worked.
@@ -118,7 +153,7 @@ func (w *Workload) AwaitWrites() error {
 }
 
 func (w *Workload) startGuest(ctx context.Context) error {
-	client, err := w.connect(cluster.Guest, w.cluster.Nodes...)
+	client, err := w.connect(cluster.Guest, w.tenant.Cluster.Nodes...)
 	if err != nil {
 		return err
 	}
@@ -126,13 +161,13 @@ func (w *Workload) startGuest(ctx context.Context) error {
 	g.guest = true
 	g.requests = w.newRequests(g.caller)
 	w.calling.Go(func() { g.work(ctx) })
-	keys := &warden{recorder: w.recorder, cluster: w.cluster, random: w.newRandom()}
+	keys := &warden{recorder: w.recorder, tenant: w.tenant, random: w.newRandom()}
 	w.calling.Go(func() { keys.work(ctx) })
 	return nil
 }
 
 func (w *Workload) connect(user string, nodes ...*cluster.Node) (*clientv3.Client, error) {
-	client, err := w.cluster.Connect(user, nodes...)
+	client, err := w.tenant.Connect(user, nodes...)
 	if err == nil {
 		w.opened = append(w.opened, client)
 	}
@@ -173,11 +208,13 @@ func (w *Workload) Finish(last int64) error {
 	return errors.Join(w.failures...)
 }
 
-// Close ends the connections, after Stop and Finish.
+// Close ends the watchers and the connections, after Stop.
 func (w *Workload) Close() error {
+	w.last.Store(abandoned)
 	var errs []error
 	for _, client := range w.opened {
 		errs = append(errs, client.Close())
 	}
+	w.watching.Wait()
 	return errors.Join(errs...)
 }

@@ -19,11 +19,14 @@ import org.junit.jupiter.api.Test;
 class RobustnessTest {
     private static final int ROUNDS = 10;
 
-    /// Rounds whose seeds begin with the same digits share a cluster. On two of three days it has three nodes, else five.
+    /// Five rounds share a cluster, so each day has two clusters with conditions of their own.
     private static final int SEEDS_PER_DAY = 10;
 
     /// After this no further round begins.
-    private static final String ENOUGH = "150s";
+    private static final String ENOUGH = "120s";
+
+    /// Conditions that take too much time or processor capacity from the tests that run alongside.
+    private static final String HEAVY = "large-store,slow-links,small-heap,rogue-tenant";
 
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
@@ -43,6 +46,7 @@ class RobustnessTest {
                         "--rounds=" + ROUNDS,
                         "--seed=" + seed,
                         "--within=" + ENOUGH,
+                        "--without=" + HEAVY,
                         "--dir=" + directory);
 
         Command.Result played = Command.run(LIMIT, command);

@@ -1,0 +1,186 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"io.lattice/tools/robustness/cluster"
+	"io.lattice/tools/robustness/fault"
+	"io.lattice/tools/robustness/rogue"
+)
+
+// The conditions under which a cluster may live.
+const (
+	users       = "users"
+	withTLS     = "tls"
+	longLog     = "long-log"
+	slowLinks   = "slow-links"
+	smallHeap   = "small-heap"
+	largeStore  = "large-store"
+	resizing    = "resizing"
+	tenants     = "tenants"
+	groups      = "groups"
+	rogueTenant = "rogue-tenant"
+)
+
+// conditionKinds has the percentage of clusters that get each condition, and whether etcd can have it.
+var conditionKinds = []struct {
+	name    string
+	percent int
+	etcd    bool
+}{
+	{users, 50, true},
+	{withTLS, 35, true},
+	{longLog, 30, true},
+	{slowLinks, 30, true},
+	{smallHeap, 40, false},
+	{largeStore, 12, false},
+	{resizing, 45, false},
+	{tenants, 20, false},
+	{groups, 25, false},
+	{rogueTenant, 25, false},
+}
+
+const (
+	megabyte = 1_000_000
+	// smallBallastBytes make the transfer to a new member long enough to be interrupted.
+	smallBallastBytes = 24 * megabyte
+	// transfersMax is how often the ballast may have to cross a slow link before all nodes serve.
+	transfersMax = 4
+	// drawsMax is far more than it takes to meet options that can be met.
+	drawsMax = 1000
+)
+
+// conditions describe a cluster for its whole life.
+type conditions struct {
+	names []string
+	setup cluster.Setup
+	// checked is the number of tenants, from the first on, that have a workload and a history.
+	checked      int
+	ballastBytes int64
+	// linkRate is in bytes per second; 0 is no limit.
+	linkRate int
+	// faults and abuses are the kinds that the rounds choose from.
+	faults, abuses []string
+}
+
+// conditionNames returns the conditions that a server can have.
+func conditionNames(server cluster.Server) []string {
+	_, etcd := server.(cluster.Etcd)
+	var names []string
+	for _, kind := range conditionKinds {
+		if kind.etcd || !etcd {
+			names = append(names, kind.name)
+		}
+	}
+	return names
+}
+
+// drawConditions chooses the conditions of the cluster to which a round's seed belongs.
+func drawConditions(s settings, seed uint64) (conditions, error) {
+	random := rand.New(rand.NewPCG(seed/roundsPerCluster, 1<<32))
+	for range drawsMax {
+		if c := newConditions(s, random); c.meet(s) {
+			return c, nil
+		}
+	}
+	return conditions{}, errors.New("no cluster fits these options: users and resizing exclude each other, and some faults and " +
+		"abuses need a certain cluster (docs/testing.md)")
+}
+
+func newConditions(s settings, random *rand.Rand) conditions {
+	var c conditions
+	for _, kind := range conditionKinds {
+		drawn := random.IntN(100) < kind.percent && slices.Contains(conditionNames(s.server), kind.name)
+		if slices.Contains(s.with, kind.name) || drawn && !slices.Contains(s.without, kind.name) {
+			c.names = append(c.names, kind.name)
+		}
+	}
+	if c.has(resizing) && !slices.Contains(s.with, users) {
+		c.names = slices.DeleteFunc(c.names, func(name string) bool { return name == users })
+	}
+	c.setup = cluster.Setup{
+		Server: s.server, Size: []int{3, 3, 5}[random.IntN(3)],
+		TLS: c.has(withTLS), SmallHeap: c.has(smallHeap), LongLog: c.has(longLog),
+	}
+	if c.has(resizing) {
+		c.setup.Size, c.setup.Spares = []int{1, 1, 2}[random.IntN(3)], roundsPerCluster
+		c.ballastBytes = smallBallastBytes
+	}
+	if c.has(largeStore) {
+		c.setup.Size = min(c.setup.Size, 3)
+		c.ballastBytes = (200 + random.Int64N(101)) * megabyte
+	}
+	if s.nodes != 0 {
+		c.setup.Size = s.nodes
+	}
+	if c.has(slowLinks) {
+		c.linkRate = (3 + random.IntN(6)) * megabyte
+	}
+	if c.has(groups) {
+		c.setup.ControlPlane = s.controlPlane
+	}
+	c.addTenants(random)
+	c.faults = allowed(fault.Names(c.setup), s.faults)
+	if c.has(rogueTenant) {
+		c.abuses = allowed(rogue.Names(c.setup), s.abuses)
+	}
+	return c
+}
+
+func (c *conditions) addTenants(random *rand.Rand) {
+	specs := []cluster.TenantSpec{{Name: cluster.DefaultTenant, Group: "g1"}}
+	if c.has(tenants) {
+		specs = append(specs, cluster.TenantSpec{Name: "neighbor", Group: "g1"})
+	}
+	if c.has(groups) {
+		specs = append(specs, cluster.TenantSpec{Name: "second", Group: "g2"}, cluster.TenantSpec{Name: "third", Group: "g3"})
+	}
+	c.checked = len(specs)
+	if c.ballastBytes > 0 {
+		specs = append(specs, cluster.TenantSpec{Name: cluster.BallastTenant, Group: "g1"})
+	}
+	if c.has(rogueTenant) {
+		specs = append(specs, rogue.Spec(random))
+	}
+	c.setup.TenantSpecs = specs
+}
+
+// allowed returns the possible names that are wanted. A nil list wants all.
+func allowed(possible, wanted []string) []string {
+	return slices.DeleteFunc(possible, func(name string) bool { return wanted != nil && !slices.Contains(wanted, name) })
+}
+
+// meet reports whether the conditions go together and allow all faults and abuses that the options name.
+// A learner lets nobody log in, so users and resizing don't go together.
+func (c conditions) meet(s settings) bool {
+	return !(c.has(users) && c.has(resizing)) && len(c.faults) >= len(s.faults) && len(c.abuses) >= len(s.abuses)
+}
+
+func (c conditions) has(name string) bool { return slices.Contains(c.names, name) }
+
+// transferTime is the time that a slow link adds to a recovery.
+func (c conditions) transferTime() time.Duration {
+	if c.linkRate == 0 {
+		return 0
+	}
+	return time.Duration(transfersMax*c.ballastBytes/int64(c.linkRate)) * time.Second
+}
+
+func (c conditions) String() string {
+	described := []string{fmt.Sprintf("%d nodes", c.setup.Size)}
+	for _, name := range c.names {
+		switch name {
+		case largeStore:
+			name += fmt.Sprintf(" (%d MB)", c.ballastBytes/megabyte)
+		case slowLinks:
+			name += fmt.Sprintf(" (%d MB/s)", c.linkRate/megabyte)
+		}
+		described = append(described, name)
+	}
+	return strings.Join(described, ", ")
+}

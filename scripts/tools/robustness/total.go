@@ -1,0 +1,90 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// tally counts how often each name occurred.
+type tally map[string]int
+
+func (t tally) add(names ...string) {
+	for _, name := range names {
+		t[name]++
+	}
+}
+
+func (t tally) sum() (sum int) {
+	for _, count := range t {
+		sum += count
+	}
+	return sum
+}
+
+func (t tally) String() string {
+	var counts []string
+	for _, name := range slices.Sorted(maps.Keys(t)) {
+		counts = append(counts, fmt.Sprintf("%s %d", name, t[name]))
+	}
+	return strings.Join(counts, ", ")
+}
+
+// total of all rounds.
+type total struct {
+	product    string
+	began      time.Time
+	rounds     int
+	calls      int
+	watches    int
+	violations int
+	// recovery is the longest.
+	recovery time.Duration
+
+	sizes, conditions, faults, changes, kills, abuses tally
+}
+
+func newTotal(s settings) *total {
+	t := &total{
+		product: s.server.Name(), began: time.Now(),
+		sizes: tally{}, conditions: tally{}, faults: tally{}, changes: tally{}, kills: tally{}, abuses: tally{},
+	}
+	for _, name := range conditionNames(s.server) {
+		t.conditions[name] = 0
+	}
+	return t
+}
+
+func (t *total) add(r *result, c conditions) {
+	t.rounds++
+	for _, a := range r.accounts {
+		t.calls += len(a.seen.Calls)
+		t.watches += len(a.seen.Watches)
+	}
+	t.violations += len(r.violations)
+	t.recovery = max(t.recovery, r.recovery)
+	t.sizes.add(fmt.Sprintf("of %d:", r.nodes))
+	t.conditions.add(c.names...)
+	for _, planned := range r.plan {
+		t.faults.add(planned.Name())
+	}
+	if r.resize != nil {
+		t.changes.add(string(r.resize.Kind))
+		t.kills.add(r.resize.Kills()...)
+	}
+	t.abuses.add(r.abuses...)
+}
+
+func (t *total) String() string {
+	text := fmt.Sprintf("rounds in clusters %v\nrounds by condition: %v\n", t.sizes, t.conditions)
+	if len(t.changes) > 0 {
+		text += fmt.Sprintf("membership changes: %v\nkills by step and side: %v\n", t.changes, t.kills)
+	}
+	if len(t.abuses) > 0 {
+		text += fmt.Sprintf("abuses: %v\n", t.abuses)
+	}
+	return text + fmt.Sprintf("%s: rounds %d in %.0f s, calls %d, watches %d, faults %d (%v), served again after %.1f s at the latest, violations %d",
+		t.product, t.rounds, time.Since(t.began).Seconds(), t.calls, t.watches, t.faults.sum(), t.faults, t.recovery.Seconds(), t.violations)
+}
