@@ -154,13 +154,14 @@
                       <include name="META-INF/NOTICE"/>
                       <include name="ratis-version.properties"/>
                       <exclude name="org/apache/ratis/server/impl/Candidacy.class"/>
+                      <exclude name="org/apache/ratis/server/impl/VoteContext*.class"/>
                       <exclude name="org/apache/ratis/util/AwaitForSignal.class"/>
                       <exclude name="org/apache/ratis/util/JmxRegister.class"/>
                       <exclude name="org/apache/ratis/util/TimeoutTimer*.class"/>
                     </patternset>
                   </unzip>
                   <!-- Last: its time is that of the whole. -->
-                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X. PureJavaCrc32C is java.util.zip.CRC32C. AwaitForSignal, Candidacy, JmxRegister and TimeoutTimer are Lattice's.</echo>
+                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X. PureJavaCrc32C is java.util.zip.CRC32C. The classes whose sources are in the folder ratis of Lattice's repository are Lattice's.</echo>
                 </sequential>
               </target>
             </configuration>

@@ -17,6 +17,7 @@ import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -32,9 +33,6 @@ final class MemberChanges {
 
     /// For a learner to say how far it is.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    /// What a learner must have of the log to be promoted, as in etcd.
-    private static final double READY = 0.9;
 
     private final MemberDirectory directory;
     private final MemberHealth health;
@@ -76,7 +74,7 @@ final class MemberChanges {
                 });
     }
 
-    /// Makes a learner a voter if it has nearly all of the log.
+    /// Makes a learner a voter if it stores all that is committed now within a second.
     CompletableFuture<List<Member>> promote(long id) {
         Optional<ClusterMember> member = directory.members().find(id);
         if (member.isEmpty()) {
@@ -92,11 +90,10 @@ final class MemberChanges {
         }
         GroupHandle raft = directory.raft();
         long committed = raft.view().committedIndex();
-        return raft.storedBy(raftId.get(), PATIENCE_NANOS)
-                .thenCompose(stored ->
-                        stored >= committed * READY
-                                ? make(change)
-                                : refused(Refusal.LEARNER_NOT_READY));
+        return ask(
+                        () -> raft.isReadyToVote(raftId.get(), committed, PATIENCE_NANOS),
+                        System.nanoTime() + PATIENCE_NANOS)
+                .thenCompose(ready -> ready ? make(change) : refused(Refusal.LEARNER_NOT_READY));
     }
 
     private static <T> CompletableFuture<T> refused(Refusal refusal) {
@@ -134,7 +131,7 @@ final class MemberChanges {
         return after;
     }
 
-    /// Completes when Raft has followed a change of which that is expected at once; fails if whoever is removed still counts when time is up.
+    /// Completes when Raft has followed a change of which that is expected at once; fails if it has not when time is up.
     private CompletableFuture<Void> followed(AgreedMembers before, ChangeMembers change) {
         long deadlineNanos = System.nanoTime() + timeout.toNanos() / 2;
         return switch (change.getChangeCase()) {
@@ -144,7 +141,8 @@ final class MemberChanges {
                             .map(raftId -> removed(raftId, deadlineNanos))
                             .orElse(CompletableFuture.completedFuture(null));
             case PROMOTE ->
-                    ask(() -> done(votes(change.getPromote())), deadlineNanos).thenAccept(_ -> {});
+                    ask(() -> votes(change.getPromote()), deadlineNanos)
+                            .thenCompose(MemberChanges::inTime);
             case ADD, UPDATE, CHANGE_NOT_SET -> CompletableFuture.completedFuture(null);
         };
     }
@@ -170,23 +168,28 @@ final class MemberChanges {
                         dispensable
                                 ? done(true)
                                 : ask(() -> raft.isOut(raftId, PATIENCE_NANOS), deadlineNanos))
-                .thenCompose(out ->
-                        out
-                                ? CompletableFuture.completedFuture(null)
-                                : CompletableFuture.failedFuture(
-                                        ErrorMapper.status(ProposalFailure.TIMED_OUT)
-                                                .asRuntimeException()));
+                .thenCompose(MemberChanges::inTime);
+    }
+
+    private static CompletableFuture<Void> inTime(boolean followed) {
+        return followed
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.failedFuture(
+                        ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException());
     }
 
     private static CompletableFuture<Boolean> done(boolean isDone) {
         return CompletableFuture.completedFuture(isDone);
     }
 
-    private boolean votes(long id) {
-        Optional<String> raftId =
-                directory.raft().agreedMembers().find(id).flatMap(directory::raftIdOf);
-        return directory.raft().members().stream()
-                .anyMatch(it -> !it.listener() && raftId.filter(it.raftId()::equals).isPresent());
+    /// Completes with whether a member is a voter by a committed configuration, and knows it.
+    private CompletableFuture<Boolean> votes(long id) {
+        GroupHandle raft = directory.raft();
+        String raftId = raft.agreedMembers().find(id).flatMap(directory::raftIdOf).orElse("");
+        OptionalLong index = raft.voterAt(raftId);
+        return index.isEmpty()
+                ? done(false)
+                : raft.isReadyToVote(raftId, index.getAsLong(), PATIENCE_NANOS);
     }
 
     /// Asks again and again until the answer is yes, and answers no when time is up.

@@ -80,6 +80,8 @@ final class MemberHealth {
                 voters(members).stream()
                         .map(directory::raftIdOf)
                         .flatMap(Optional::stream)
+                        // A member that still fetches the data has no vote yet.
+                        .filter(raftId -> directory.raft().view().isVoter(raftId))
                         .toList();
         return directory.raft().answering(raftIds, PATIENCE_NANOS);
     }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,19 +55,38 @@ final class AgreedManifest implements ManifestSource {
                         && RaftHost.nodeOf(paths.dataDir()).filter(nodeId::equals).isPresent();
         if (removed) {
             throw new IOException(
-                    "node %s was removed from the cluster (etcdctl member remove): to add it again as a new member, empty %s and %s"
+                    "node %s was removed from the cluster (etcdctl member remove): to add it again as a new member, move %s and %s aside"
                             .formatted(nodeId, paths.walDir(), paths.dataDir()));
         }
         known.ifPresent(it -> warnOfLoneNode(configured, it.members()));
         return new AgreedManifest(configured, file, known);
     }
 
-    /// To be called before the node begins another log: what that has from its first entry on is newer than what is noted.
-    static void beginLog(Path dataDirectory) throws IOException {
+    /// Returns the manifest with which this node forces a new cluster: the members that it last knew, with
+    /// this node as a voter, even if it was a learner or was removed. The configuration may name fewer.
+    static Manifest ofSurvivor(LatticeConfig config, Manifest configured) throws IOException {
+        MembersFile.Known known = new MembersFile(config.paths().dataDir()).read().orElse(null);
+        if (known == null || known.members().voters().stream().anyMatch(isOf(config))) {
+            return known == null ? configured : with(configured, known.members());
+        }
+        List<Manifest.Replica> voters = new ArrayList<>(known.members().voters());
+        List<Manifest.Replica> listeners = new ArrayList<>(known.members().listeners());
+        LatticeConfig.Cluster cluster = config.cluster();
+        voters.add(new Manifest.Replica(cluster.nodeId(), cluster.raftAddress().toString()));
+        listeners.removeIf(isOf(config));
+        return with(configured, new Manifest.Group(voters, listeners));
+    }
+
+    private static Predicate<Manifest.Replica> isOf(LatticeConfig config) {
+        return replica -> replica.nodeId().equals(config.cluster().nodeId());
+    }
+
+    /// Replaces the noted members, if there are any, before the node begins another log. Whatever that
+    /// log says from its first entry on is newer.
+    static void beginLog(Path dataDirectory, Manifest.Group members) throws IOException {
         MembersFile file = new MembersFile(dataDirectory);
-        Optional<MembersFile.Known> known = file.read();
-        if (known.isPresent()) {
-            file.write(new MembersFile.Known(known.get().members(), 0));
+        if (file.read().isPresent()) {
+            file.write(new MembersFile.Known(members, 0));
         }
     }
 

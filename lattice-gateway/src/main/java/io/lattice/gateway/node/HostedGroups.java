@@ -4,9 +4,7 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.raft.GroupMember;
 import io.lattice.gateway.raft.RaftHost;
 import io.lattice.gateway.rpc.TenantRouter;
-import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -32,9 +30,9 @@ import org.slf4j.LoggerFactory;
 /// waits while another is ready; groups that a later manifest gives it are opened while it serves.
 ///
 /// A group that a later manifest gives to other nodes only is served no more at once, and left when its leader says that this node
-/// is out of it for good; what is on disk is put aside. A group in which this node is to vote from now on, or to vote no more, is left in
-/// the same way and opened again. Leaders take out the members that the manifest doesn't name in their role, if the
-/// manifest is fresh: an old one might name fewer. A group that no manifest names any more stays where it is.
+/// is out of it for good; what is on disk is put aside. A group in which this node's role changes stays open and is served
+/// throughout. Leaders move the members towards the manifest's only while the manifest is fresh, because an old one
+/// might name fewer. A group that no manifest names any more stays where it is.
 ///
 /// Thread-safe. Opened by one thread, closed once.
 final class HostedGroups {
@@ -235,10 +233,12 @@ final class HostedGroups {
         try {
             care.tend(group);
             if (leaving.contains(group.name())) {
-                group.member().askWhetherGone(true, () -> change(() -> left(group)));
-            } else if (group.raft().view().hasListenersRole() && !group.hasLeader()) {
-                // It may have been taken out while it slept, and would never hear of it.
-                group.member().askWhetherGone(false, () -> change(() -> lost(group)));
+                group.member().askWhetherGone(true, _ -> change(() -> left(group)));
+            } else if (!group.hasLeader()) {
+                // It may have been removed while it was cut off, and no leader would tell it.
+                group.member()
+                        .askWhetherGone(
+                                false, gone -> change(() -> lost(group, gone.getRemoved())));
             }
         } catch (RuntimeException e) {
             // The division may close meanwhile; the next look is soon.
@@ -263,23 +263,9 @@ final class HostedGroups {
                                     "left group {}: what this node had of it is in {}",
                                     group.name(),
                                     host.leave(group.member())));
-        } else if (isPlaced(group.name())) {
-            // It comes back in its other role and fetches all again; nobody would look for a copy.
-            close(
-                    group,
-                    () -> {
-                        for (Path left : host.leave(group.member())) {
-                            FileTrees.delete(left);
-                        }
-                    });
         } else {
             removed.complete(null);
         }
-    }
-
-    private boolean isPlaced(String group) {
-        Manifest.Group members = node.manifests().current().groups().get(group);
-        return members != null && members.hasNode(node.config().cluster().nodeId());
     }
 
     /// Closes a group that this node was leaving when a manifest gave it back: opened again, it finds out whether it is a member.
@@ -292,7 +278,12 @@ final class HostedGroups {
                 });
     }
 
-    private void lost(HostedGroup group) {
+    /// @param forGood whether the member was removed by MemberRemove, so that it cannot come back
+    private void lost(HostedGroup group, boolean forGood) {
+        if (forGood) {
+            removed.complete(null);
+            return;
+        }
         synchronized (this) {
             // Each voter asked may say so, and the group may be open again by then.
             if (groups.get(group.name()) != group || leaving.contains(group.name())) {
@@ -342,7 +333,6 @@ final class HostedGroups {
     private void beginLeaving(HostedGroup group, String reason) {
         if (leaving.add(group.name())) {
             LOG.info("leaving group {}: {}", group.name(), reason);
-            group.member().beginLeaving();
             group.stopWatches();
             group.stopWaiting();
         }
@@ -365,13 +355,7 @@ final class HostedGroups {
             others.remove(placement.group());
             host.configure(RaftMapping.group(node.config(), placement));
             HostedGroup open = groups.get(placement.group());
-            if (open != null && open.raft().view().isListener() != placement.listens()) {
-                beginLeaving(
-                        open,
-                        placement.listens()
-                                ? "this node is to be a listener of it"
-                                : "this node is to be a voter of it");
-            } else if (open != null && leaving.contains(placement.group())) {
+            if (open != null && leaving.contains(placement.group())) {
                 change(() -> reopen(open));
             }
             if (!groups.containsKey(placement.group())

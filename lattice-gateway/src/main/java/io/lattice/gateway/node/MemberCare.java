@@ -23,10 +23,10 @@ record MemberCare(ManifestSource manifests, @Nullable AgreedManifest agreed) {
         List<String> voters = nodeIds(wanted.voters());
         List<String> listeners = nodeIds(wanted.listeners());
         if (agreed == null) {
-            group.member().dropOthers(voters, listeners);
+            group.member().reconcile(voters, listeners, true);
         } else if (agreed.isAgreed()) {
             group.member().readdress(addresses(wanted));
-            group.member().dropRemoved(voters, listeners);
+            group.member().reconcile(voters, listeners, false);
         } else if (voters.size() == 1 && group.raft().members().size() == 1) {
             // A node without others is where its configuration says: so it can get an address at
             // which others reach it, and then get others.

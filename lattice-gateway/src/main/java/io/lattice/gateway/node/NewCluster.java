@@ -12,28 +12,41 @@ import java.util.List;
 public final class NewCluster {
     private NewCluster() {}
 
-    /// Makes a cluster of one node out of what that node has of a cluster whose majority is lost for good.
+    /// Makes this node the only voter of what it has: the data of a cluster whose majority is lost for
+    /// good, a restored snapshot, or nothing.
     ///
-    /// @throws IOException if that isn't so, or a directory can't be used; the message says what to do
-    public static void force(LatticeConfig config) throws IOException, InterruptedException {
-        if (config.controlPlane().mode() != LatticeConfig.ControlPlaneMode.STANDALONE) {
-            throw new IOException(
-                    "--force-new-cluster: found a cluster with a control plane; allowed without one"
-                            + " (control_plane.mode)");
-        }
-        LatticeConfig named = LatticeNode.named(config);
-        // With the members that the cluster had last: the configuration may name some of them only.
-        Manifest manifest =
-                AgreedManifest.open(named, TenantMapping.standalone(named).current()).current();
-        List<Placement> placements = Placement.atLeastOne(named, manifest);
-        AgreedManifest.beginLog(named.paths().dataDir());
+    /// @throws IOException if other members are running, or a directory can't be used; the message says
+    ///     what to do
+    public static void force(LatticeConfig given) throws IOException, InterruptedException {
+        LatticeConfig config = LatticeNode.named(given);
+        boolean standalone =
+                config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
         try (TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL)) {
+            Manifest manifest =
+                    standalone
+                            ? AgreedManifest.ofSurvivor(
+                                    config, TenantMapping.standalone(config).current())
+                            : ofControlPlane(config, certificates);
+            List<Placement> placements = Placement.atLeastOne(config, manifest);
             ForcedCluster.make(
                     RaftMapping.settings(
-                            named, placements, RaftMapping.tls(named.cluster(), certificates)),
-                    RaftMapping.group(named, placements.getFirst()));
+                            config, placements, RaftMapping.tls(config.cluster(), certificates)),
+                    placements.stream().map(place -> RaftMapping.group(config, place)).toList(),
+                    () -> {
+                        if (standalone) {
+                            AgreedManifest.beginLog(
+                                    config.paths().dataDir(), placements.getFirst().members());
+                        }
+                    });
         } catch (DirectoryException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static Manifest ofControlPlane(LatticeConfig config, TlsReloader certificates)
+            throws IOException, InterruptedException {
+        try (Manifests manifests = Manifests.open(config, certificates)) {
+            return manifests.source().current();
         }
     }
 }

@@ -5,6 +5,7 @@ import io.lattice.gateway.config.HostPort;
 import io.lattice.gateway.config.InitialState;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.corruption.CorruptionCheck;
+import io.lattice.gateway.raft.GroupMember;
 import io.lattice.gateway.raft.RaftSettings;
 import io.lattice.gateway.raft.member.GroupSettings;
 import io.lattice.gateway.raft.member.NodeSettings;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// The configuration in the Raft edge's terms.
 final class RaftMapping {
     /// Commands wait in memory: bounded by bytes too, since one may have the size of the request limit.
-    private static final long QUEUE_BYTES_MAX = 64L << 20;
+    private static final long QUEUE_BYTES_MAX =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 8, 8L << 20, 64L << 20);
 
     /// A node that is sent the whole state isn't given up sooner: it would be sent all of it again.
     private static final Duration SILENCE_MIN = Duration.ofSeconds(10);
@@ -169,6 +171,12 @@ final class RaftMapping {
         return address;
     }
 
+    /// Returns the cluster id that the clients of a group see.
+    static long clusterId(LatticeConfig config, Placement placement, GroupMember member) {
+        return member.publicId() != 0 ? member.publicId() : clusterId(config, placement);
+    }
+
+    /// Returns the id of a group that version 0.2.0 has founded.
     static long clusterId(LatticeConfig config, Placement placement) {
         return Headers.id(Placement.groupId(config.cluster().name(), placement.group()).toString());
     }

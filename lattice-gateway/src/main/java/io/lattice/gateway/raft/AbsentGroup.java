@@ -43,6 +43,9 @@ record AbsentGroup(
         Function<String, @Nullable String> addressOf,
         String restored)
         implements PeerServer.Handler {
+    /// See `ProbeReply.membership_version`.
+    private static final int MEMBERSHIP_VERSION = 1;
+
     @Override
     public long term(String raftId) {
         return 0;
@@ -69,7 +72,8 @@ record AbsentGroup(
                 ProbeReply.newBuilder()
                         .setRaftId(identity.raftId())
                         .setClusterId(settings.clusterId().toString())
-                        .setCluster(settings.cluster());
+                        .setCluster(settings.cluster())
+                        .setMembershipVersion(MEMBERSHIP_VERSION);
         if (group == null) {
             return reply.build();
         }
@@ -86,6 +90,7 @@ record AbsentGroup(
                                         Objects.requireNonNullElse(addressOf.apply(voter), ""))
                                 .toList())
                 .setRestored(restored)
+                .setPublicId(identity.founders().publicId(group))
                 .build();
     }
 

@@ -33,12 +33,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.ratis.server.RaftConfiguration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -333,25 +335,41 @@ public final class GroupHandle {
         return out.completeOnTimeout(false, patienceNanos, TimeUnit.NANOSECONDS);
     }
 
-    /// Asks a member up to where it has the log on disk.
+    /// Asks a member whether it has the log on disk up to an index, and would vote.
     ///
-    /// @param patienceNanos after which it counts as having nothing
-    /// @return an index, 0 if it doesn't answer; never fails
-    public CompletableFuture<Long> storedBy(String raftId, long patienceNanos) {
-        CompletableFuture<Long> stored = new CompletableFuture<>();
+    /// @param timeoutNanos after which the answer is no
+    /// @return never fails
+    public CompletableFuture<Boolean> isReadyToVote(String raftId, long index, long timeoutNanos) {
+        CompletableFuture<Boolean> ready = new CompletableFuture<>();
         peers.send(
                 raftId,
                 PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance()),
-                reply -> stored.complete(reply == null ? 0 : reply.getProbe().getStored()));
-        return stored.completeOnTimeout(0L, patienceNanos, TimeUnit.NANOSECONDS);
+                reply ->
+                        ready.complete(
+                                reply != null
+                                        && reply.getProbe().getMayVote()
+                                        && reply.getProbe().getStored() >= index));
+        return ready.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
     }
 
-    /// The members of now, voters first.
+    /// Returns the log index of the current configuration if that is committed and names an identity as a
+    /// voter.
+    public OptionalLong voterAt(String raftId) {
+        RaftConfiguration configuration = view.configuration();
+        return view.isInForce(configuration)
+                        && MemberSet.of(configuration).find(raftId, false).isPresent()
+                ? OptionalLong.of(configuration.getLogEntryIndex())
+                : OptionalLong.empty();
+    }
+
+    /// Returns the current members, voters first. A node that fetches the data after it lost its disk is
+    /// listed once, under its former identity.
     public List<Member> members() {
         MemberSet members = MemberSet.of(view.configuration());
         return Stream.of(false, true)
                 .flatMap(listener ->
                         members.in(listener).stream()
+                                .filter(p -> !listener || members.formerVoter(p).isEmpty())
                                 .map(p ->
                                         new Member(p.getId().toString(), p.getAddress(), listener)))
                 .toList();

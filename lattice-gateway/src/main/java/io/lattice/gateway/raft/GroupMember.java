@@ -9,7 +9,7 @@ import io.lattice.gateway.raft.log.TermFile;
 import io.lattice.gateway.raft.member.GroupLeaver;
 import io.lattice.gateway.raft.member.GroupOpener;
 import io.lattice.gateway.raft.member.GroupSettings;
-import io.lattice.gateway.raft.member.MembershipChanges;
+import io.lattice.gateway.raft.member.Membership;
 import io.lattice.gateway.raft.member.NodeSettings;
 import io.lattice.gateway.raft.peer.GroupSender;
 import io.lattice.gateway.raft.peer.PeerSender;
@@ -24,6 +24,7 @@ import io.lattice.gateway.raft.read.ReadIndex;
 import io.lattice.gateway.raft.write.Durability;
 import io.lattice.gateway.raft.write.Proposer;
 import io.lattice.gateway.raft.write.StoredAnswers;
+import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.LogEnd;
 import io.lattice.proto.peer.ProbeReply;
@@ -36,13 +37,13 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// This process' member of one Raft group, from its files on: how it comes into the group, is looked after, and leaves or closes.
 /// Made, ticked and closed by a [RaftHost]; what serves clients uses its [#node()]. Thread-safe.
@@ -50,8 +51,6 @@ import org.slf4j.LoggerFactory;
 /// All parts are there before Ratis opens the group; the [RaftView] tells them when it has. Whatever must end the process is reported
 /// to the host, which doesn't return to normal operation.
 public final class GroupMember {
-    private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
-
     private final RaftHost.Parts host;
     private final RatisCalls calls;
     private final RaftView view;
@@ -61,7 +60,7 @@ public final class GroupMember {
     private final GroupHandle node;
     private final Leadership leadership;
     private final LedGroup led;
-    private final MembershipChanges membership;
+    private final Membership membership;
     private final Watchdog watchdog;
     private final LeakedRequests leaked;
     private final GroupOpener opening;
@@ -75,9 +74,6 @@ public final class GroupMember {
     private volatile boolean opened;
     private volatile boolean answering;
 
-    /// Whether Ratis has no reason to close the division: this node is a member and is to stay one.
-    private volatile boolean member;
-
     /// Reads and, where a crash left it half written, mends the group's log.
     ///
     /// @throws IOException if a directory can't be used
@@ -88,7 +84,7 @@ public final class GroupMember {
         RaftGroupId groupId = RaftGroupId.valueOf(group.id());
         PeerSender members = new GroupSender(groupId, host.members());
         Duration electionTimeoutMax = host.settings().ratis().electionTimeoutMax();
-        this.view = new RaftView(host.identity().raftId(), electionTimeoutMax, Watchdog.FORGOTTEN);
+        this.view = new RaftView(host.identity().raftId());
         this.leaked = new LeakedRequests(view, Watchdog.FORGOTTEN);
         long process = new SecureRandom().nextLong();
         this.log = new GroupLog(host, group, view, members, this::maySyncLater, process);
@@ -138,15 +134,14 @@ public final class GroupMember {
                 new Leadership(calls, view, appenders::followers, electionTimeoutMax.toMillis());
         this.led = new LedGroup(leadership, members, () -> this.group.voters());
         this.membership =
-                new MembershipChanges(
+                new Membership(
                         calls,
                         view,
                         readIndex,
                         leadership,
                         members,
-                        appenders,
                         stateMachine::readyForNewcomer,
-                        host.settings().ratis().silenceMax());
+                        electionTimeoutMax);
         this.watchdog =
                 watchdog(
                         new TermFile(log.folders().log()),
@@ -219,16 +214,17 @@ public final class GroupMember {
     /// What this node says of its log.
     private ProbeReply formed() {
         LogEnd end = log.end();
-        ProbeReply formed = absent.probe();
-        return end == null ? formed : formed.toBuilder().setEnd(end).build();
+        ProbeReply.Builder formed =
+                absent.probe().toBuilder()
+                        .setMayVote(isOpen() && !host.identity().founders().isEmptied(group.id()));
+        return (end == null ? formed : formed.setEnd(end)).build();
     }
 
     /// Whether this node may confirm entries before it has synced them. Not as the leader while somebody without a vote has the data: what that
     /// applies must be on a voter's disk, since only voters are asked for what others have lost.
     private boolean maySyncLater() {
         return group.durability() == Durability.ASYNC
-                && !(view.leads()
-                        && !(view.listeners().isEmpty() && appenders.newcomers().isEmpty()));
+                && (!view.leads() || view.listeners().isEmpty());
     }
 
     GroupLog log() {
@@ -240,32 +236,40 @@ public final class GroupMember {
         return node;
     }
 
-    /// Opens the group and, on the first start, founds or joins it. Returns when this node is a member; it may not have a leader
-    /// yet.
-    ///
-    /// A node that joins has a log in which it isn't a member until the entry that makes it one arrives. If its leader is silent
-    /// for an election timeout before that, Ratis would have it elected, sees that it is no member, and closes the group as
-    /// if it had been removed.
-    ///
-    /// A node that was taken out of the group while it was away doesn't know it from its log: the others would elect no one with it,
-    /// and Ratis would close the group. So it asks first, and begins anew if a leader says that it is out for good.
-    ///
-    /// Ratis makes a member a listener only while it opens the group: one that has joined as a listener would stand for election, and find
-    /// that it has no vote.
-    ///
-    /// @return false if this node was no member, if Ratis closed the group before it was one, or if it has just become a listener: the
-    ///     group has to be opened anew
-    boolean open() throws IOException, InterruptedException {
-        if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty()) && opening.isGone()) {
-            leaving.giveUp(group);
-            return false;
-        }
-        stateMachine.expectClose();
-        return run();
+    /// Returns the cluster id that this group's clients see, or 0 if that follows from the cluster's name.
+    public long publicId() {
+        return host.identity().founders().publicId(group.id());
     }
 
-    /// Returns whether this node is a member and its group open.
-    private boolean run() throws IOException, InterruptedException {
+    /// Opens the group and, on the first start, founds or joins it. Returns when this node is a member;
+    /// the group may not have a leader yet.
+    ///
+    /// A node that was removed while it was away does not know that from its log. So it asks first, and
+    /// puts its log and store aside if a leader confirms it.
+    ///
+    /// @return false if this node turned out to be no member, so that the group has to be opened again
+    boolean open() throws IOException, InterruptedException {
+        if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty())) {
+            OptionalLong goneFrom = opening.goneFrom();
+            if (goneFrom.isPresent()) {
+                leaving.giveUp(group, goneFrom.getAsLong());
+                return false;
+            }
+        }
+        openDivision();
+        if (host.identity().founders().isFetching(group.id())
+                || (!view.isMember() && !view.hasHistory())) {
+            opening.join(view);
+            return true;
+        }
+        // Without history it has founded the log, perhaps while others founded one without it.
+        return opening.awaitUnlessGone(
+                () -> view.isMember() && (view.hasHistory() || view.leader() != null));
+    }
+
+    private void openDivision() throws IOException, InterruptedException {
+        // Ratis closes the state machine if it cannot open the files, and the caller reports that.
+        stateMachine.expectClose();
         opening.enter(log.wasPresent());
         opened = true;
         if (!log.wasPresent()) {
@@ -275,42 +279,13 @@ public final class GroupMember {
         host.identity().founders().noteLogMade(group.id());
         answering = true;
         RaftServer.Division started = calls.division();
-        long applied = stateMachine.getLastAppliedTermIndex().getIndex();
-        gate.advance(applied);
+        gate.advance(stateMachine.getLastAppliedTermIndex().getIndex());
         synchronized (this) {
             requireNotStopping();
+            stateMachine.expectNoClose();
             view.open(started);
             node.proposer().start(e -> host.fatal().accept("the proposer's thread died", e));
         }
-        if (!isMember()) {
-            opening.join(
-                    applied < 0 && log.found().isEmpty(), () -> isMember() || view.isClosing());
-        } else if (!view.hasHistory()
-                && !opening.awaitFirstLeader(() -> view.leader() != null || view.isClosing())) {
-            LOG.info("group {} was founded by others: joining", group.name());
-            return false;
-        }
-        synchronized (this) {
-            requireNotStopping();
-            if (view.isClosing()) {
-                LOG.warn("Ratis closed group {} while this node was joining it", group.name());
-                return false;
-            }
-            if (view.isListener() && !view.hasListenersRole()) {
-                LOG.info("this node is a listener of group {} now", group.name());
-                return false;
-            }
-            member = true;
-            stateMachine.expectNoClose();
-        }
-        host.identity().founders().noteFetching(group.id(), false);
-        return !view.isClosing();
-    }
-
-    /// Whether this node is a member for good. A listener's membership has to be committed: the group is opened anew then, and a leader that
-    /// never heard of it would send nothing to it.
-    private boolean isMember() {
-        return view.isVoter() || view.hasListenersRole() || view.isCommittedListener();
     }
 
     /// What stops closes the group, and expects that.
@@ -323,10 +298,6 @@ public final class GroupMember {
     /// Whether Ratis has closed the group, so that all that it has is on disk, or never had it.
     boolean isFullyClosed() {
         return view.isOpen() ? view.isClosed() : !opening.wasGiven();
-    }
-
-    private boolean closedAsNoMember() {
-        return !member && view.isOpen() && view.isClosing();
     }
 
     /// The Raft address of a member or of a node that asks to be one, null if there is no such node.
@@ -353,7 +324,6 @@ public final class GroupMember {
                     watchdog.tick(now);
                     leaked.tick(now);
                     log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
-                    membership.tick(now);
                 });
         return waiting[0];
     }
@@ -362,9 +332,8 @@ public final class GroupMember {
         try {
             action.run();
         } catch (RuntimeException | Error e) {
-            // The division closes under our feet when the node stops, perhaps while it joins or
-            // leaves, and otherwise by a defect.
-            if (!stopping && !closedAsNoMember()) {
+            // The division closes at any moment when the node stops or leaves the group.
+            if (!stopping) {
                 host.fatal().accept(what, e);
             }
         }
@@ -390,20 +359,15 @@ public final class GroupMember {
         return leadership.leave();
     }
 
-    /// If this node leads, takes a member out that isn't wanted in its role; a voter only when all that are wanted keep up.
+    /// Takes one step towards the wanted members if this node leads.
     ///
     /// @param voters node ids
     /// @param listeners node ids
-    public void dropOthers(Collection<String> voters, Collection<String> listeners) {
-        membership.dropOthers(voters, listeners, false);
-    }
-
-    /// The same for members that somebody has removed one by one: a voter goes when a majority of the others keep up.
-    ///
-    /// @param voters node ids
-    /// @param listeners node ids
-    public void dropRemoved(Collection<String> voters, Collection<String> listeners) {
-        membership.dropOthers(voters, listeners, true);
+    /// @param awaitAllVoters whether a voter keeps its vote until all wanted voters have theirs and keep
+    ///     up. Otherwise a majority of the remaining voters is enough
+    public void reconcile(
+            Collection<String> voters, Collection<String> listeners, boolean awaitAllVoters) {
+        membership.reconcile(voters, listeners, awaitAllVoters);
     }
 
     /// If this node leads, has all members be reached where they are to be.
@@ -413,17 +377,11 @@ public final class GroupMember {
         membership.readdress(addresses);
     }
 
-    /// From now on this node may be taken out of the group, and Ratis may close it.
-    public synchronized void beginLeaving() {
-        member = false;
-        stateMachine.expectClose();
-    }
-
     /// Asks the voters whether this node is out of the group for good. Only a leader that proves to be one says so.
     ///
     /// @param wanted whether this node wants to be
-    /// @param gone called if so, on any thread, perhaps more than once
-    public void askWhetherGone(boolean wanted, Runnable gone) {
+    /// @param gone gets the leader's reply if so, on any thread, perhaps more than once
+    public void askWhetherGone(boolean wanted, Consumer<LeaveReply> gone) {
         leaving.ask(view.voters().current(), wanted, gone);
     }
 

@@ -2,7 +2,7 @@ package io.lattice.gateway.raft;
 
 import io.lattice.gateway.raft.member.AgreedPlace;
 import io.lattice.gateway.raft.member.GroupSettings;
-import io.lattice.gateway.raft.member.MembershipChanges;
+import io.lattice.gateway.raft.member.Membership;
 import io.lattice.gateway.raft.peer.PeerServer;
 import io.lattice.gateway.raft.write.LocalDivision;
 import io.lattice.gateway.raft.write.StoredAnswers;
@@ -32,7 +32,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
     private final GroupHandle node;
     private final LocalDivision division;
     private final StoredAnswers answers;
-    private final MembershipChanges membership;
+    private final Membership membership;
     private final Supplier<GroupSettings> group;
     private final Duration requestTimeout;
     private final Supplier<ProbeReply> formed;
@@ -45,7 +45,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
             GroupHandle node,
             LocalDivision division,
             StoredAnswers answers,
-            MembershipChanges membership,
+            Membership membership,
             Supplier<GroupSettings> group,
             Duration requestTimeout,
             Supplier<ProbeReply> formed,
@@ -116,7 +116,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
             callback.accept(address);
         } else {
             Thread.ofVirtual()
-                    .name("take-in")
+                    .name("resolve-member")
                     .start(() -> callback.accept(AgreedPlace.addedAs(agreed, address)));
         }
     }
@@ -125,8 +125,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
         if (place.refusal().isEmpty()) {
             membership.join(place.request(), place.group(), callback);
         } else {
-            callback.accept(
-                    JoinReply.newBuilder().setAccepted(false).setReason(place.refusal()).build());
+            callback.accept(membership.refuse(place.request(), place.refusal()));
         }
     }
 

@@ -124,7 +124,8 @@ class AgreedManifestTest {
         ClusterMember second = member(2, "n2", "http://host2:2380");
         open().look(at(100, first), List.of());
 
-        AgreedManifest.beginLog(data.resolve("data"));
+        AgreedManifest.beginLog(
+                data.resolve("data"), open().current().groups().get(StandaloneManifest.GROUP));
         AgreedManifest after = open();
         after.look(at(7, first, second), List.of());
 

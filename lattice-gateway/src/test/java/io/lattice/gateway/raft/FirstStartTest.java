@@ -70,6 +70,8 @@ class FirstStartTest {
         nodes.start("n2");
 
         assertThat(nodes.started(beginning).get("a")).isEqualTo("1");
+        assertThat(nodes.get("n3").member().publicId())
+                .isEqualTo(nodes.get("n1").member().publicId());
         nodes.assertNothingFatal();
     }
 
@@ -79,7 +81,8 @@ class FirstStartTest {
             identity.founders()
                     .note(
                             group,
-                            List.of(RaftId.absent("n1").toString(), second, identity.raftId()));
+                            List.of(RaftId.absent("n1").toString(), second, identity.raftId()),
+                            7);
             identity.founders().noteLogMade(group);
         }
         Path log = Files.createDirectories(plan.groupLog().resolve("current"));

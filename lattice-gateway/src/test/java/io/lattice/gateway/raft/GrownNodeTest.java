@@ -69,7 +69,7 @@ class GrownNodeTest {
                 .failsWithin(LIMIT)
                 .withThrowableThat()
                 .withMessageContaining("was founded anew while this node was away")
-                .withMessageContaining("the former one had entry");
+                .withMessageContaining("it has another cluster id");
     }
 
     @Test

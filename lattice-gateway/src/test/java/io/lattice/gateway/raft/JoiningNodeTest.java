@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
+import io.lattice.gateway.raft.member.Membership;
 import io.lattice.gateway.raft.write.TestSettings;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
@@ -36,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// A wiped node on its way back into its group.
 @Timeout(180)
 class JoiningNodeTest {
-    private static final String REOPENING = "opening group test again";
     private static final int WRITES = 600;
 
     @TempDir Path root;
@@ -57,24 +57,20 @@ class JoiningNodeTest {
     }
 
     /// The leader's word that it leads reaches the joining node, and then nothing for longer than an election timeout: what a
-    /// node sees that is slow to take its log. By its log it is no member yet, so Ratis closes its group.
+    /// node sees that is slow to take its log. By its log it is no member yet, and Ratis would close its group.
     @Test
     void aNodeWhoseLeaderFallsSilentBeforeItIsAMemberJoinsNevertheless() throws Exception {
         TestNode.Plan wiped = wipeN3AndLeaveN1Alone();
         String alone = nodes.get("n1").node().view().raftId();
         long term = nodes.get("n1").node().view().term();
 
-        CompletableFuture<TestNode> joining;
-        try (LogLines lines = LogLines.of(RaftHost.class);
+        TestNode.Beginning joining = nodes.begin("n3");
+        try (LogLines lines = LogLines.of(Membership.class.getPackage());
                 Leader leader = new Leader(wiped.bindPort())) {
-            joining = nodes.begin("n3");
             await().atMost(LIMIT)
-                    .until(() -> {
-                        assertThat(lines.count(REOPENING)).isZero();
-                        return leader.announce(alone, term, raftId(wiped), List.of());
-                    });
-
-            await().atMost(LIMIT).until(() -> lines.count(REOPENING) > 0);
+                    .until(() -> leader.announce(alone, term, raftId(wiped), List.of()));
+            // This comes after several election timeouts.
+            await().atMost(LIMIT).until(() -> lines.count("not in group test yet: n1") > 0);
         }
         assertThat(joining.isDone()).isFalse();
         nodes.start("n2");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
-import io.lattice.gateway.raft.member.MembershipChanges;
+import io.lattice.gateway.raft.member.Membership;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -79,9 +79,9 @@ class KilledWhileJoiningTest {
     void aNodeThatLosesItsDiskAgainWhileItIsTakenInIsTakenInTheNextTime() throws Exception {
         nodes.stop(nodes.get("n3"));
         loseDisk();
-        try (LogLines lines = LogLines.of(MembershipChanges.class)) {
+        try (LogLines lines = LogLines.of(Membership.class.getPackage())) {
             CompletableFuture<TestNode.Beginning> first = new CompletableFuture<>();
-            // Its leader is about to wait for it.
+            // Its leader is about to add it.
             lines.whenOne(ofOurs("changing the members"), () -> kill(first.join()));
             first.complete(nodes.begin("n3"));
             await().atMost(LIMIT).until(() -> first.join().isDone());
@@ -90,7 +90,7 @@ class KilledWhileJoiningTest {
             TestNode back = nodes.start("n3");
 
             assertServes(back);
-            assertThat(lines.count(ofOurs("the members were not changed"))).isPositive();
+            assertThat(nodes.awaitLeader().node().view().listeners()).isEmpty();
             nodes.stop(back);
         }
         long seed = Long.getLong("lattice.seed", System.nanoTime());
@@ -103,7 +103,7 @@ class KilledWhileJoiningTest {
 
     private void dieAtAnyMomentAndComeBack(Random random) throws Exception {
         loseDisk();
-        try (LogLines lines = LogLines.of(MembershipChanges.class)) {
+        try (LogLines lines = LogLines.of(Membership.class.getPackage())) {
             TestNode.Beginning first = nodes.begin("n3");
             await().atMost(LIMIT).until(() -> lines.count(ofOurs("changing the members")) > 0);
             TimeUnit.MILLISECONDS.sleep(random.nextInt(DELAY_MS_MAX));
@@ -130,7 +130,7 @@ class KilledWhileJoiningTest {
         List<PeerAddress> elsewhere = new ArrayList<>(addresses.subList(0, 2));
         elsewhere.addAll(TestNode.addresses(3).subList(2, 3));
         String real = nodes.get("n3").node().view().raftId();
-        try (LogLines lines = LogLines.of(MembershipChanges.class.getPackage())) {
+        try (LogLines lines = LogLines.of(Membership.class.getPackage())) {
             TestNode.Beginning impostor =
                     TestNode.startAsync(
                             new TestNode.Plan(

@@ -6,12 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.lattice.gateway.raft.member.Formation;
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
-import io.lattice.gateway.raft.member.MembershipChanges;
+import io.lattice.gateway.raft.member.Membership;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,13 +58,13 @@ class ListenerTest {
     /// What a node's look after the members does in between.
     private void takeOutOthersAs(TestNode leader) {
         leader.member()
-                .dropOthers(
+                .reconcile(
                         voters.stream().map(PeerAddress::nodeId).toList(),
-                        listeners.stream().map(PeerAddress::nodeId).toList());
+                        listeners.stream().map(PeerAddress::nodeId).toList(),
+                        true);
     }
 
     private void assertListens(TestNode node) {
-        assertThat(node.node().view().hasListenersRole()).isTrue();
         assertThat(node.node().view().isListener()).isTrue();
         assertThat(nodes.awaitLeader().node().members())
                 .filteredOn(GroupHandle.Member::listener)
@@ -111,7 +110,7 @@ class ListenerTest {
 
         await().atMost(LIMIT).until(() -> leader.node().view().leader() == null);
         await().atMost(LIMIT).until(() -> listener.node().view().leader() == null);
-        assertThat(listener.node().view().hasListenersRole()).isTrue();
+        assertThat(listener.node().view().isListener()).isTrue();
         assertThat(listener.node().view().term()).isEqualTo(term);
         nodes.start(follower.settings().nodeId());
         listener.put("again", "1");
@@ -125,7 +124,7 @@ class ListenerTest {
         nodes.stop(nodes.start("n3"));
         configure(addresses.subList(0, 2), addresses.subList(2, 4));
 
-        try (LogLines lines = LogLines.of(MembershipChanges.class)) {
+        try (LogLines lines = LogLines.of(Membership.class.getPackage())) {
             TestNode another = nodes.start("n4");
 
             assertThat(another.get("before")).isEqualTo("1");
@@ -146,7 +145,7 @@ class ListenerTest {
         TestNode listener = nodes.start("n3");
         listener.put("before", "1");
         // As good as having been silent for long.
-        listener.member().askWhetherGone(true, () -> {});
+        listener.member().askWhetherGone(true, _ -> {});
         configure(addresses.subList(0, 2), List.of());
         await().atMost(LIMIT)
                 .until(() -> {
@@ -170,12 +169,10 @@ class ListenerTest {
 
         TestNode voter = nodes.start("n2");
 
-        AtomicBoolean gone = new AtomicBoolean();
         await().atMost(LIMIT)
                 .until(() -> {
-                    former.member().askWhetherGone(true, () -> gone.set(true));
                     takeOutOthersAs(nodes.awaitLeader());
-                    return gone.get();
+                    return former.node().view().isListener();
                 });
         assertThat(voter.get("before")).isEqualTo("1");
         nodes.stop(former);

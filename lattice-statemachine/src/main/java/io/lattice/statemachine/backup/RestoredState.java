@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /// A store made of a snapshot, which a new cluster begins with. It waits in the data directory until the node founds its group with others that
 /// have the same, and becomes the group's folder then:
@@ -21,17 +22,41 @@ public final class RestoredState {
     /// Where it waits, below the data directory.
     public static final String FOLDER = "restored";
 
-    private static final String UNFINISHED = FOLDER + ".tmp";
+    private static final String UNFINISHED = ".tmp";
     private static final String ORIGIN = "ORIGIN";
     private static final String DATABASE = "db";
 
     private final Path waiting;
     private final Path group;
 
+    /// Creates the state of the group that every cluster has.
+    ///
     /// @param group folder of the group that is to begin with it
     public RestoredState(Path dataDirectory, Path group) {
-        this.waiting = dataDirectory.resolve(FOLDER);
+        this(dataDirectory, FOLDER, group);
+    }
+
+    private RestoredState(Path dataDirectory, String folder, Path group) {
+        this.waiting = dataDirectory.resolve(folder);
         this.group = group;
+    }
+
+    /// Returns the state of a further group, which only `--force-new-cluster` makes.
+    public static RestoredState ofFurtherGroup(Path dataDirectory, Path group) {
+        return new RestoredState(dataDirectory, FOLDER + "-" + group.getFileName(), group);
+    }
+
+    /// Returns whether a data directory has a state of any group that is waiting to be used.
+    public static boolean isAnyWaiting(Path dataDirectory) throws IOException {
+        try (Stream<Path> entries = Files.list(dataDirectory)) {
+            return entries.map(entry -> entry.getFileName().toString())
+                    .anyMatch(name -> name.startsWith(FOLDER) && !name.endsWith(UNFINISHED));
+        }
+    }
+
+    /// Returns whether it is waiting to be used.
+    public boolean isWaiting() {
+        return Files.exists(waiting);
     }
 
     /// Makes a store.
@@ -47,7 +72,16 @@ public final class RestoredState {
     ///
     /// @param origin what names it, see [#origin(byte\[\], int, long)]
     public static <T> T make(Path dataDirectory, String origin, Maker<T> maker) throws IOException {
-        Path unfinished = dataDirectory.resolve(UNFINISHED);
+        return makeAt(dataDirectory.resolve(FOLDER), origin, maker);
+    }
+
+    /// Makes this one. If that fails, nothing of it is left.
+    public <T> T make(String origin, Maker<T> maker) throws IOException {
+        return makeAt(waiting, origin, maker);
+    }
+
+    private static <T> T makeAt(Path waiting, String origin, Maker<T> maker) throws IOException {
+        Path unfinished = unfinished(waiting);
         FileTrees.delete(unfinished);
         Files.createDirectories(unfinished);
         boolean done = false;
@@ -55,8 +89,8 @@ public final class RestoredState {
             T made = maker.make(unfinished.resolve(DATABASE));
             Files.writeString(unfinished.resolve(ORIGIN), origin);
             FileTrees.syncAll(unfinished);
-            Files.move(unfinished, dataDirectory.resolve(FOLDER));
-            FileTrees.sync(dataDirectory);
+            Files.move(unfinished, waiting);
+            FileTrees.sync(folderOf(waiting));
             done = true;
             return made;
         } finally {
@@ -104,11 +138,27 @@ public final class RestoredState {
         return Objects.requireNonNull(path.toAbsolutePath().getParent());
     }
 
-    /// Deletes it: the group gets its state from others. Before the group has a log.
-    public void drop() throws IOException {
-        if (Files.exists(group.resolve(ORIGIN))) {
-            FileTrees.delete(group);
+    private static Path unfinished(Path waiting) {
+        return waiting.resolveSibling(waiting.getFileName() + UNFINISHED);
+    }
+
+    /// Undoes a [#take] after which the node crashed, because it joins the group instead of founding it.
+    /// Before the group has a log.
+    public void putBack() throws IOException {
+        if (Files.exists(group.resolve(ORIGIN)) && !isWaiting()) {
+            Files.move(group, waiting);
+            FileTrees.sync(folderOf(group));
+            FileTrees.sync(folderOf(waiting));
         }
-        FileTrees.delete(waiting);
+    }
+
+    /// Deletes the waiting state, once the node has another whole copy. A crash leaves all of it or none.
+    public void discard() throws IOException {
+        FileTrees.delete(unfinished(waiting));
+        if (isWaiting()) {
+            Files.move(waiting, unfinished(waiting));
+            FileTrees.sync(folderOf(waiting));
+            FileTrees.delete(unfinished(waiting));
+        }
     }
 }

@@ -133,6 +133,12 @@ public final class Leadership implements AutoCloseable {
         return current;
     }
 
+    /// Returns whether a follower is known to have the log on disk up to an index.
+    public boolean hasStored(String raftId, long index) {
+        return followers.get().stream()
+                .anyMatch(f -> f.raftId().equals(raftId) && f.matchIndex() >= index);
+    }
+
     /// As [#keepUp], without this node.
     Set<String> othersThatKeepUp() {
         Set<String> others = keepUp();

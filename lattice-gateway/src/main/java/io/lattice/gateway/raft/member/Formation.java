@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 /// A majority of the voters doesn't wait long for the others if these are silent and the voters are [fixed][GroupSettings#fixed]. Each log
 /// begins with all voters all the same: [RaftId#absent] holds the place of a silent one, which joins when it is there. So two logs
 /// that were begun at the same time, with others in mind, never both get a leader: each needs a majority of the same nodes, and any two
-/// majorities have one in common. Who founded the other one finds out ([GroupOpener#awaitFirstLeader]) and joins.
+/// majorities have one in common. Who founded the other one finds out ([GroupOpener#awaitUnlessGone]) and joins.
 ///
 /// The members may change meanwhile, by a manifest. Whoever was to be one since this process began to open the group may have founded
 /// it, or have its data from before, and has to say that it hasn't as well, even if it isn't to be a member any more. Until then this
@@ -98,10 +98,14 @@ public final class Formation {
         this.stopping = stopping;
     }
 
-    /// Waits until it is clear whether this node founds a log.
+    /// How this node enters a group.
     ///
-    /// @return the Raft identities to found it with, or empty if this node has to [#join]
-    Optional<List<String>> founders() throws InterruptedException {
+    /// @param founders the Raft identities to found the log with; empty if this node has to join
+    /// @param publicId see [PublicIds]
+    record Entry(List<String> founders, long publicId) {}
+
+    /// Waits until it is clear whether this node founds a log or joins one.
+    Entry entry() throws InterruptedException {
         while (!stopping.getAsBoolean()) {
             // One for the whole round: the nodes that found a log have to be those that were asked.
             GroupSettings wanted = group.get();
@@ -129,7 +133,7 @@ public final class Formation {
                             .filter(reply -> !listens && reply.getFoundersList().contains(raftId))
                             .findFirst();
             if (founded.isPresent()) {
-                return Optional.of(founded.get().getFoundersList());
+                return new Entry(founded.get().getFoundersList(), founded.get().getPublicId());
             }
             boolean elsewhere =
                     formed.entrySet().stream()
@@ -142,7 +146,7 @@ public final class Formation {
                         wanted.name(),
                         formed.keySet(),
                         raftId);
-                return Optional.empty();
+                return new Entry(List.of(), PublicIds.ofExistingLog(formed.values()));
             }
             if (isWanted
                     && formed.isEmpty()
@@ -151,7 +155,8 @@ public final class Formation {
                     && (replies.size() == others.size()
                             || majority.isOver(
                                     wanted, settings.nodeId(), replies.keySet(), silent))) {
-                return Optional.of(identities(wanted, replies));
+                List<String> founders = identities(wanted, replies);
+                return new Entry(founders, PublicIds.ofNewLog(founders, replies.values()));
             }
             if (!isWanted) {
                 report(
@@ -163,13 +168,14 @@ public final class Formation {
                                 .formatted(wanted.name(), inDoubt));
             } else {
                 report(
-                        "waiting for %s to found group %s; answered so far: %s"
+                        "waiting for %s to found group %s; answered so far: %s%s"
                                 .formatted(
                                         founds
                                                 ? "all nodes"
                                                 : listens ? "the voters" : "another node",
                                         wanted.name(),
-                                        replies.keySet()));
+                                        replies.keySet(),
+                                        origin.advice()));
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
@@ -216,7 +222,8 @@ public final class Formation {
     ///
     /// @param removed whether somebody removed the node by its name
     /// @param stored index of the last entry that the leader has on disk; 0 if it doesn't say
-    record Gone(boolean removed, long stored) {}
+    /// @param publicId of the leader's log; 0 if it doesn't say
+    record Gone(boolean removed, long stored, long publicId) {}
 
     /// Asks each node once whether this one, which has a log, was taken out of the group for good. Without a leader that can prove to be
     /// one, nobody says so.
@@ -233,8 +240,12 @@ public final class Formation {
                                             .setAddress(wanted.addressOf(settings.nodeId())));
             Optional<PeerReply> reply = ask(other.nodeId(), request);
             if (reply.isPresent() && reply.get().getLeave().getGone()) {
-                long stored = probe(other.nodeId(), other).map(ProbeReply::getStored).orElse(0L);
-                return Optional.of(new Gone(reply.get().getLeave().getRemoved(), stored));
+                return probe(other.nodeId(), other)
+                        .map(leader ->
+                                new Gone(
+                                        reply.get().getLeave().getRemoved(),
+                                        leader.getStored(),
+                                        leader.getPublicId()));
             }
         }
         return Optional.empty();
@@ -257,14 +268,16 @@ public final class Formation {
         return List.of();
     }
 
-    /// The other nodes that answer and have a log of the group.
-    List<String> othersWithLog() throws InterruptedException {
-        GroupSettings wanted = group.get();
-        return probe(others(wanted), wanted).entrySet().stream()
-                .filter(reply -> reply.getValue().getFormed())
-                .map(Map.Entry::getKey)
-                .sorted()
-                .toList();
+    /// Returns the replies of the other nodes that have a log of the group, by node id. Nodes are reached
+    /// by "host:port".
+    Map<String, ProbeReply> othersWithLog() throws InterruptedException {
+        Map<String, ProbeReply> formed = new TreeMap<>();
+        for (PeerAddress other : others(group.get())) {
+            probe(other.hostPort(), other)
+                    .filter(ProbeReply::getFormed)
+                    .ifPresent(reply -> formed.put(other.nodeId(), reply));
+        }
+        return formed;
     }
 
     /// The members but for this node, voters first. Whoever is to be a listener may lead the group until it is one.
@@ -280,7 +293,10 @@ public final class Formation {
         silent.clear();
         for (PeerAddress other : others) {
             Optional<ProbeReply> reply = probe(other.nodeId(), other);
-            if (reply.isEmpty()) {
+            // A node that joins goes by addresses, as in etcd. Founders must agree on their names.
+            if (reply.isEmpty()
+                    || !((wanted.existing() && reply.get().getFormed())
+                            || hasExpectedName(other, reply.get()))) {
                 continue;
             }
             ProbeReply probe = reply.get();
@@ -335,13 +351,14 @@ public final class Formation {
     private Optional<ProbeReply> probeFormer(PeerAddress former, GroupSettings wanted)
             throws InterruptedException {
         return probe(former.hostPort(), former)
+                .filter(reply -> hasExpectedName(former, reply))
                 .filter(reply ->
                         reply.getFormed()
                                 || reply.getVotersList().isEmpty()
                                 || reply.getVotersList().equals(wanted.voters()));
     }
 
-    /// The answer of a node of this cluster, if it is the one that it should be.
+    /// Returns the reply of a node if it belongs to this cluster.
     private Optional<ProbeReply> probe(String key, PeerAddress node) throws InterruptedException {
         PeerRequest.Builder request =
                 PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance());
@@ -360,13 +377,15 @@ public final class Formation {
                             .formatted(node.nodeId(), probe.getClusterId(), settings.clusterId()));
             return Optional.empty();
         }
-        if (!RaftId.parse(probe.getRaftId()).node().equals(node.nodeId())) {
-            report(
-                    "the address of %s is answered by %s"
-                            .formatted(node.nodeId(), RaftId.parse(probe.getRaftId()).node()));
-            return Optional.empty();
-        }
         return Optional.of(probe);
+    }
+
+    private boolean hasExpectedName(PeerAddress node, ProbeReply probe) {
+        String found = RaftId.parse(probe.getRaftId()).node();
+        if (!found.equals(node.nodeId())) {
+            report("the address of %s is answered by %s".formatted(node.nodeId(), found));
+        }
+        return found.equals(node.nodeId());
     }
 
     private Optional<PeerReply> ask(String node, PeerRequest.Builder request)

@@ -6,12 +6,14 @@ import io.lattice.gateway.raft.log.RaftFolders;
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.peer.GroupSender;
 import io.lattice.gateway.raft.peer.PeerClients;
+import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.gateway.raft.ratis.RatisCalls;
 import io.lattice.statemachine.backup.RestoredState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -26,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class GroupOpener {
     private static final Logger LOG = LoggerFactory.getLogger(GroupOpener.class);
 
-    private static final long FIRST_LEADER_PAUSE_MS = 10;
+    private static final long POLL_MS = 10;
 
     private final NodeSettings settings;
     private final RaftIdentity identity;
@@ -68,15 +70,8 @@ public final class GroupOpener {
         this.tls = tls;
         this.electionTimeoutMax = electionTimeoutMax;
         this.stopping = stopping;
-        GroupSettings opened = group.get();
-        this.restored =
-                new RestoredState(
-                        settings.dataDirectory(), opened.storeDirectory(settings.dataDirectory()));
-        // What was restored is for the group that every cluster has.
-        this.origin =
-                opened.id().equals(settings.clusterId())
-                        ? new Origin(restored.origin())
-                        : Origin.NOTHING;
+        this.restored = group.get().restoredState(settings);
+        this.origin = new Origin(restored.origin());
     }
 
     /// What names the restored state that the group begins or has begun with on this node; empty if there is none.
@@ -111,23 +106,17 @@ public final class GroupOpener {
         Founders known = identity.founders();
         GroupSettings entered = group.get();
         if (!hasLog && known.isLogMade(entered.id())) {
-            throw new DirectoryException(
-                    "the Raft log of %s in group %s is gone from %s: it may have voted, and must not begin with an empty log; bring it back, or empty %s and %s to rejoin as a new member"
-                            .formatted(
-                                    self(),
-                                    entered.name(),
-                                    settings.walDirectory(),
-                                    settings.walDirectory(),
-                                    settings.dataDirectory()));
+            throw new DirectoryException(missingLog(entered));
         }
         if (!hasLog) {
-            Optional<List<String>> founders = founders();
-            if (founders.isPresent()) {
-                known.note(entered.id(), founders.get());
-                LOG.info("founding group {} with {}", entered.name(), founders.get());
-            }
-            if (origin.isRestored()) {
-                enterRestored(entered, founders.isPresent());
+            Formation.Entry entry = entry();
+            known.note(entered.id(), entry.founders(), entry.publicId());
+            if (entry.founders().isEmpty()) {
+                // The others have the restored state too, and what has changed since.
+                restored.putBack();
+            } else {
+                LOG.info("founding group {} with {}", entered.name(), entry.founders());
+                takeRestored(entered);
             }
         }
         // A founder's log may not hold its members yet, if the process died before the first
@@ -137,13 +126,23 @@ public final class GroupOpener {
         calls.addGroup(ConfiguredPeers.of(group.get()).group(groupId, founders), !hasLog);
     }
 
-    private void enterRestored(GroupSettings entered, boolean founds) throws IOException {
-        if (founds) {
+    private String missingLog(GroupSettings entered) throws IOException {
+        return RestoredState.isAnyWaiting(settings.dataDirectory())
+                ? "--force-new-cluster was interrupted, and the data are waiting in %s: start with --force-new-cluster again"
+                        .formatted(settings.dataDirectory())
+                : "the Raft log of %s in group %s is gone from %s: it may have voted, and must not begin with an empty log; bring it back. If other members have the data, move %s and %s aside to rejoin as a new member; if not, --force-new-cluster serves what the store holds"
+                        .formatted(
+                                self(),
+                                entered.name(),
+                                settings.walDirectory(),
+                                settings.walDirectory(),
+                                settings.dataDirectory());
+    }
+
+    private void takeRestored(GroupSettings entered) throws IOException {
+        if (origin.isRestored()) {
             restored.take();
             LOG.info("group {} begins with {}", entered.name(), origin);
-        } else {
-            // The others have it, and what has changed since.
-            restored.drop();
         }
     }
 
@@ -152,25 +151,26 @@ public final class GroupOpener {
         return given;
     }
 
-    /// Whether this node, which has a log, was taken out of the group for good.
+    /// Asks whether this node, which has a log, was taken out of the group for good.
     ///
+    /// @return the public id of the group if so
     /// @throws DirectoryException if it was removed by its name, or if others have founded the group anew: what this node has may be all
     ///     that is left of the data
-    public boolean isGone() throws IOException, InterruptedException {
+    public OptionalLong goneFrom() throws IOException, InterruptedException {
         if (isAlone()) {
-            return false;
+            return OptionalLong.empty();
         }
         try (PeerClients configured = configuredClients()) {
             Formation formation = formation(configured);
             Optional<Formation.Gone> gone = formation.gone();
             if (gone.isEmpty()) {
-                return false;
+                return OptionalLong.empty();
             }
             GroupSettings left = group.get();
-            Optional<String> difference = difference(left, formation, gone.get().stored());
+            Optional<String> difference = difference(left, formation, gone.get());
             if (difference.isPresent()) {
                 throw new DirectoryException(
-                        "group %s was founded anew while this node was away: %s. %s has data of the former group: to use it, stop the other nodes and read it here; to join the new group without it, empty %s and %s"
+                        "group %s was founded anew while this node was away: %s. %s has data of the former group: to use it, stop the other nodes and read it here; to join the new group without it, move %s and %s aside"
                                 .formatted(
                                         left.name(),
                                         difference.get(),
@@ -180,19 +180,18 @@ public final class GroupOpener {
             }
             if (gone.get().removed()) {
                 throw new DirectoryException(
-                        "%s was removed from the cluster (etcdctl member remove): to add it again as a new member, empty %s and %s"
+                        "%s was removed from the cluster (etcdctl member remove): to add it again as a new member, move %s and %s aside"
                                 .formatted(
                                         self(), settings.walDirectory(), settings.dataDirectory()));
             }
-            return true;
+            return OptionalLong.of(gone.get().publicId());
         }
     }
 
     /// What shows that the others have another log than this node; empty if nothing does. One that has joined knows no founders. But a
     /// leader of its log has all that was ever committed there.
-    ///
-    /// @param stored index of the last entry that the leader has, 0 if that isn't known
-    private Optional<String> difference(GroupSettings left, Formation formation, long stored)
+    private Optional<String> difference(
+            GroupSettings left, Formation formation, Formation.Gone gone)
             throws IOException, InterruptedException {
         List<String> founders = identity.founders().of(left.id());
         List<String> anew = formation.foundersAnew(founders);
@@ -201,6 +200,11 @@ public final class GroupOpener {
                     "it began with %s, the former one with %s".formatted(anew, founders));
         }
         long known = KnownIndex.read(new RaftFolders(settings.walDirectory(), left.id()).log());
+        long stored = gone.stored();
+        long publicId = identity.founders().publicId(left.id());
+        if (known > 0 && gone.publicId() != PublicIds.BY_NAME && gone.publicId() != publicId) {
+            return Optional.of("it has another cluster id, %x".formatted(gone.publicId()));
+        }
         return stored > 0 && stored < known
                 ? Optional.of(
                         "its log ends at entry %d, the former one had entry %d"
@@ -208,34 +212,36 @@ public final class GroupOpener {
                 : Optional.empty();
     }
 
-    private Optional<List<String>> founders() throws InterruptedException {
+    private Formation.Entry entry() throws InterruptedException {
+        List<String> alone = List.of(self());
         // It may be alone by what was noted only: others are told that the group exists, and join.
-        if (isAlone() || identity.founders().of(group.get().id()).equals(List.of(self()))) {
-            return Optional.of(List.of(self()));
+        if (isAlone() || identity.founders().of(group.get().id()).equals(alone)) {
+            return new Formation.Entry(alone, PublicIds.ofNewLog(alone, List.of()));
         }
         try (PeerClients configured = configuredClients()) {
-            return formation(configured).founders();
+            return formation(configured).entry();
         }
     }
 
-    /// Waits until a log that this node has founded has its first leader.
+    /// Waits for a condition that only a leader can bring about, and asks now and then whether this node
+    /// is out of the group.
     ///
-    /// @return false if the group has another log, which was begun at the same time without this node, and a leader there: this node has
-    ///     to join
-    public boolean awaitFirstLeader(BooleanSupplier led) throws IOException, InterruptedException {
+    /// @return false if it is out, and has to join
+    public boolean awaitUnlessGone(BooleanSupplier condition)
+            throws IOException, InterruptedException {
         long patience = 2 * electionTimeoutMax.toNanos();
         long askedNanos = System.nanoTime();
-        while (!led.getAsBoolean()) {
+        while (!condition.getAsBoolean()) {
             if (stopping.getAsBoolean()) {
                 throw new InterruptedException("stopping");
             }
             if (System.nanoTime() - askedNanos > patience) {
-                if (isGone()) {
+                if (goneFrom().isPresent()) {
                     return false;
                 }
                 askedNanos = System.nanoTime();
             }
-            TimeUnit.MILLISECONDS.sleep(FIRST_LEADER_PAUSE_MS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
         return true;
     }
@@ -245,24 +251,22 @@ public final class GroupOpener {
         return hadEntries || (hasLog && !identity.founders().of(group.get().id()).isEmpty());
     }
 
-    /// Asks for membership until `done`.
-    ///
-    /// @param hasNothing whether all that this node will have of the group comes from the others
-    public void join(boolean hasNothing, BooleanSupplier done)
-            throws IOException, InterruptedException {
-        if (hasNothing) {
-            identity.founders().noteFetching(group.get().id(), true);
-        }
+    /// Joins the group, and returns when this node has its final role there.
+    public void join(RaftView view) throws IOException, InterruptedException {
         try (PeerClients configured = configuredClients()) {
             new Joiner(
                             settings,
                             group,
                             new GroupSender(groupId, configured),
-                            self(),
+                            view,
+                            identity.founders(),
                             electionTimeoutMax,
                             stopping)
-                    .join(done);
+                    .join();
         }
+        // Only now does this node have a replacement for a snapshot that was restored here.
+        restored.discard();
+        identity.founders().noteSettled(group.get().id());
     }
 
     /// Connections to the other members, by node id, and to any node by "host:port".

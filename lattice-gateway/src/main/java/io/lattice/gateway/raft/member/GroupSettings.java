@@ -2,8 +2,10 @@ package io.lattice.gateway.raft.member;
 
 import com.google.common.net.HostAndPort;
 import io.lattice.gateway.raft.write.Durability;
+import io.lattice.statemachine.backup.RestoredState;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -79,6 +81,21 @@ public record GroupSettings(
                 .orElse("");
     }
 
+    /// Returns the place of a node that asks to join in a role. Where the members are fixed, a node that
+    /// was renamed is found by its address.
+    ///
+    /// @param address "host:port" by the node's own configuration
+    Optional<PeerAddress> placeOf(String nodeId, String address, boolean listener) {
+        List<PeerAddress> places = listener ? listeners : peers;
+        return new ConfiguredPeers(places)
+                .address(nodeId)
+                .or(() ->
+                        places.stream()
+                                .filter(place ->
+                                        fixed && place.hostPort().equalsIgnoreCase(address))
+                                .findFirst());
+    }
+
     /// Voters and listeners.
     List<PeerAddress> members() {
         return Stream.concat(peers.stream(), listeners.stream()).toList();
@@ -97,6 +114,14 @@ public record GroupSettings(
     /// Whether a node is to be a listener.
     boolean listens(String nodeId) {
         return listeners.stream().anyMatch(p -> p.nodeId().equals(nodeId));
+    }
+
+    /// Returns the restored state that the group's log would begin with.
+    RestoredState restoredState(NodeSettings node) {
+        Path store = storeDirectory(node.dataDirectory());
+        return id.equals(node.clusterId())
+                ? new RestoredState(node.dataDirectory(), store)
+                : RestoredState.ofFurtherGroup(node.dataDirectory(), store);
     }
 
     /// Where the group's state is below a node's data directory.

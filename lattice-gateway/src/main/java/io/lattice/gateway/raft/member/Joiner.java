@@ -2,116 +2,134 @@ package io.lattice.gateway.raft.member;
 
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.peer.PeerSender;
+import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.proto.peer.JoinReply;
 import io.lattice.proto.peer.JoinRequest;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// How a node whose log doesn't make it a member becomes one: it asks all others again and again, of which the leader takes it
-/// in. What they say against it is in the log. Used by the thread that opens the group.
+/// The newcomer's side of joining: polls the other nodes until their leader has given this node its final
+/// role. The log says what keeps the node waiting. Used by the thread that opens the group.
 ///
-/// @param group asked again and again: what the group is to be may change
-/// @param peers reaches the others by their plain node ids
-/// @param raftId this node's identity
-/// @param electionTimeoutMax as it suits the distance between the nodes
+/// @param group read for each poll, because the members may change
+/// @param peers reaches the other nodes by their node ids, and any node by "host:port"
+/// @param view of this node's division, which is open
 record Joiner(
         NodeSettings settings,
         Supplier<GroupSettings> group,
         PeerSender peers,
-        String raftId,
+        RaftView view,
+        Founders records,
         Duration electionTimeoutMax,
         BooleanSupplier stopping) {
     private static final Logger LOG = LoggerFactory.getLogger(Joiner.class);
 
-    private static final Duration ANSWER_MIN = Duration.ofSeconds(1);
+    private static final Duration RESPONSE_MIN = Duration.ofSeconds(1);
     private static final long PAUSE_MS = 100;
-
-    /// A leader that takes this node in isn't asked again sooner. It may fail or give up meanwhile.
-    private static final long ACCEPTED_MS = 3_000;
-
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /// Asks until `member` says that this node is one, or the node stops.
-    void join(BooleanSupplier member) throws InterruptedException {
-        long reportedNanos = System.nanoTime() - REPORT_NANOS;
-        while (!isOver(member)) {
+    /// Returns when this node has its final role.
+    ///
+    /// @throws InterruptedException also if the node stops
+    void join() throws IOException, InterruptedException {
+        UUID id = group.get().id();
+        long reportedNanos = System.nanoTime();
+        // An emptied log may be filled with old configurations that name this identity as a voter.
+        while (!view.isVoter() || records.isEmptied(id)) {
+            if (stopping.getAsBoolean()) {
+                throw new InterruptedException("stopping");
+            }
             GroupSettings wanted = group.get();
-            List<String> refusals = new ArrayList<>();
-            if (isAccepted(wanted, refusals)) {
-                awaitMember(member);
-            } else if (System.nanoTime() - reportedNanos >= REPORT_NANOS) {
+            List<String> obstacles = new ArrayList<>();
+            JoinReply accepted = askAll(wanted, obstacles).orElse(null);
+            if (accepted != null && isConfirmedByLog(accepted)) {
+                records.noteRefilled(id);
+                if (!accepted.getPending()) {
+                    return;
+                }
+            }
+            if (System.nanoTime() - reportedNanos >= REPORT_NANOS) {
                 reportedNanos = System.nanoTime();
-                LOG.info("not in group {} yet: {}", wanted.name(), String.join("; ", refusals));
+                LOG.info(
+                        "not in group {} yet: {}",
+                        wanted.name(),
+                        accepted == null
+                                ? String.join("; ", obstacles)
+                                : "fetching the data, which reach log entry "
+                                        + view.flushedIndex());
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
     }
 
-    private boolean isOver(BooleanSupplier member) {
-        return member.getAsBoolean() || stopping.getAsBoolean();
+    /// Returns whether this node has stored a committed configuration that names it.
+    private boolean isConfirmedByLog(JoinReply accepted) {
+        // A leader of version 0.2.0 says neither `pending` nor `member_at`.
+        boolean committed = accepted.getMemberAt() > 0 || !accepted.getPending();
+        return committed
+                && view.isMember()
+                && Math.max(view.flushedIndex(), view.appliedIndex()) >= accepted.getMemberAt();
     }
 
-    /// Asks each other node once, until one takes this node in.
+    /// Asks the other nodes in turn, and returns the first reply that accepts this node.
     ///
-    /// @param refusals gets what the others say
-    private boolean isAccepted(GroupSettings wanted, List<String> refusals)
-            throws InterruptedException {
+    /// @param obstacles gets what the others say against it
+    private Optional<JoinReply> askAll(GroupSettings wanted, List<String> obstacles) {
         JoinRequest request =
                 JoinRequest.newBuilder()
-                        .setRaftId(raftId)
+                        .setRaftId(view.raftId())
                         .setListener(wanted.listens(settings.nodeId()))
                         .setAddress(wanted.addressOf(settings.nodeId()))
                         .build();
-        for (PeerAddress other : wanted.members()) {
-            if (other.nodeId().equals(settings.nodeId())) {
-                continue;
-            }
-            Optional<JoinReply> reply = ask(other.nodeId(), request);
+        for (String other : others(wanted)) {
+            Optional<JoinReply> reply = ask(other, request);
             if (reply.isPresent() && reply.get().getAccepted()) {
-                return true;
+                return reply;
             }
-            refusals.add(
-                    "%s: %s"
-                            .formatted(
-                                    other.nodeId(),
-                                    reply.map(JoinReply::getReason).orElse("no answer")));
+            obstacles.add(other + ": " + reply.map(JoinReply::getReason).orElse("no answer"));
         }
-        return false;
+        return Optional.empty();
     }
 
-    private Optional<JoinReply> ask(String node, JoinRequest request) throws InterruptedException {
-        CompletableFuture<Optional<PeerReply>> answer = new CompletableFuture<>();
+    /// Returns the nodes to ask. The leader comes first: it may have joined after this node was
+    /// configured.
+    private List<String> others(GroupSettings wanted) {
+        List<String> others = new ArrayList<>();
+        String leader = view.leader();
+        String leaderAddress = leader == null ? null : view.addressOf(leader);
+        if (leaderAddress != null) {
+            others.add(leaderAddress);
+        }
+        for (PeerAddress member : wanted.members()) {
+            if (!member.nodeId().equals(settings.nodeId())
+                    && !member.hostPort().equals(leaderAddress)) {
+                others.add(member.nodeId());
+            }
+        }
+        return others;
+    }
+
+    private Optional<JoinReply> ask(String node, JoinRequest request) {
+        CompletableFuture<Optional<PeerReply>> response = new CompletableFuture<>();
         peers.send(
                 node,
                 PeerRequest.newBuilder().setJoin(request),
-                reply -> answer.complete(Optional.ofNullable(reply)));
-        long patienceMs = Math.max(ANSWER_MIN.toMillis(), electionTimeoutMax.toMillis());
-        try {
-            return answer.get(patienceMs, TimeUnit.MILLISECONDS).map(PeerReply::getJoin);
-        } catch (TimeoutException e) {
-            return Optional.empty();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("an answer never fails", e);
-        }
-    }
-
-    private void awaitMember(BooleanSupplier member) throws InterruptedException {
-        long since = System.nanoTime();
-        while (!isOver(member)
-                && System.nanoTime() - since < TimeUnit.MILLISECONDS.toNanos(ACCEPTED_MS)) {
-            TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
-        }
+                reply -> response.complete(Optional.ofNullable(reply)));
+        long timeoutMs = Math.max(RESPONSE_MIN.toMillis(), electionTimeoutMax.toMillis());
+        return response.completeOnTimeout(Optional.empty(), timeoutMs, TimeUnit.MILLISECONDS)
+                .join()
+                .map(PeerReply::getJoin);
     }
 }

@@ -6,6 +6,7 @@ import io.lattice.gateway.raft.log.LogRepair;
 import io.lattice.gateway.raft.log.RaftFolders;
 import io.lattice.gateway.raft.peer.GroupSender;
 import io.lattice.gateway.raft.peer.PeerClients;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.raft.LatticeStateMachine;
@@ -16,133 +17,176 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes a cluster of this node alone out of what it has of one whose majority is lost for good. Runs before the node starts.
+/// Makes this node the only voter of what it has, in groups whose majority is lost for good. Runs before
+/// the node starts.
 ///
-/// The node gets another identity, so that whoever comes back from the former cluster finds no member of that in it. Its state becomes one that
-/// a new log begins with ([RestoredState]); the former log and state are put aside. Each step can be done again after a crash.
+/// The node gets a new identity, so that a node that comes back from the former cluster finds none of its
+/// members in the new one. The state of each lost group becomes one that a new log begins with
+/// ([RestoredState]), and the former log and state are put aside. In a group that still has a leader, the
+/// node joins again under its new identity. The whole procedure can be repeated after a crash.
 ///
+/// @param groups all groups in which this node has a place
 /// @param tls of the Raft ports; null for plain text
-/// @param electionTimeoutMax as it suits the distance between the nodes
 public record LoneCluster(
         NodeSettings settings,
-        GroupSettings group,
+        List<GroupSettings> groups,
         @Nullable GrpcTlsConfig tls,
         Duration electionTimeoutMax) {
     private static final Logger LOG = LoggerFactory.getLogger(LoneCluster.class);
 
-    /// A node on a busy machine may miss one question. To take it for lost would leave two clusters.
-    private static final int QUESTIONS = 4;
+    /// A node on a busy machine may miss one probe. Taking it for lost would leave two clusters.
+    private static final int PROBES = 4;
 
     private static final long PAUSE_MS = 500;
 
-    /// Does it.
+    /// Forces the new cluster.
     ///
-    /// @throws DirectoryException if there is no data here, or if another node has the group: then it isn't lost
-    public void make(StoreOptions options) throws IOException, InterruptedException {
-        if (RaftIdentity.nodeOf(settings.dataDirectory()).isEmpty()) {
-            throw new DirectoryException(
-                    "--force-new-cluster: found no data of a node in %s; allowed: the directories of one that was in the cluster"
-                            .formatted(settings.dataDirectory()));
-        }
+    /// @param beforeChanges runs when all checks have passed
+    /// @throws DirectoryException if another node is running with a group that would be forced
+    public void make(StoreOptions options, CheckedRunnable<IOException> beforeChanges)
+            throws IOException, InterruptedException {
         try (RaftIdentity former = RaftIdentity.open(settings)) {
-            requireOthersGone(former.raftId());
-            if (Files.exists(store())) {
-                copyState(former, options);
-                putAside();
-            } else if (!Files.exists(settings.dataDirectory().resolve(RestoredState.FOLDER))) {
-                throw new DirectoryException(
-                        "--force-new-cluster: %s has nothing of group %s"
-                                .formatted(settings.dataDirectory(), group.name()));
+            List<GroupSettings> forced = forcedGroups(former.raftId());
+            beforeChanges.run();
+            for (GroupSettings group : forced) {
+                if (Files.exists(store(group))) {
+                    copyState(group, former, options);
+                }
             }
-            RaftIdentity.renew(settings, group.id());
+            for (GroupSettings group : groups) {
+                putAside(group);
+            }
+            RaftIdentity.renew(settings, forced.stream().map(GroupSettings::id).toList());
         }
     }
 
-    private Path store() {
+    private Path store(GroupSettings group) {
         return group.storeDirectory(settings.dataDirectory());
     }
 
-    private void requireOthersGone(String self) throws InterruptedException {
-        ConfiguredPeers peers = ConfiguredPeers.of(group);
-        try (PeerClients clients =
-                new PeerClients(
-                        self,
-                        node ->
-                                peers.address(node)
-                                        .map(GroupSettings.PeerAddress::hostPort)
-                                        .orElse(null),
-                        tls,
-                        electionTimeoutMax)) {
-            Formation formation =
-                    new Formation(
-                            settings,
-                            () -> group,
-                            new GroupSender(RaftGroupId.valueOf(group.id()), clients),
-                            self,
-                            electionTimeoutMax,
-                            Origin.NOTHING,
-                            _ -> {},
-                            () -> false);
-            List<String> others = formation.othersWithLog();
-            for (int asked = 1; asked < QUESTIONS && others.isEmpty(); asked++) {
-                TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
-                others = formation.othersWithLog();
-            }
-            if (!others.isEmpty()) {
-                throw new DirectoryException(
-                        "--force-new-cluster: found %s running with data of the cluster; allowed when the others are lost: start without it, or stop them and empty their directories first"
-                                .formatted(others));
-            }
-        }
+    private boolean hasData(GroupSettings group) {
+        return Files.exists(store(group)) || group.restoredState(settings).isWaiting();
     }
 
-    private void copyState(RaftIdentity former, StoreOptions options) throws IOException {
-        FileTrees.delete(settings.dataDirectory().resolve(RestoredState.FOLDER));
+    /// Returns the groups that no other running node has; there is at least one. A node with data does not
+    /// found an empty group in the place of one that it never had.
+    private List<GroupSettings> forcedGroups(String self) throws InterruptedException {
+        Map<GroupSettings, Map<String, ProbeReply>> running = runningMembers(self);
+        boolean empty = groups.stream().noneMatch(this::hasData);
+        List<GroupSettings> lost = new ArrayList<>();
+        TreeSet<String> all = new TreeSet<>();
+        TreeSet<String> leaderless = new TreeSet<>();
+        running.forEach((group, members) -> {
+            all.addAll(members.keySet());
+            if (members.isEmpty() && (empty || hasData(group))) {
+                lost.add(group);
+            } else if (members.values().stream().noneMatch(it -> it.getEnd().getLeads() > 0)) {
+                leaderless.addAll(members.keySet());
+            }
+        });
+        if (lost.isEmpty() || !leaderless.isEmpty()) {
+            throw new DirectoryException(
+                    "--force-new-cluster: found %s running with data of the cluster; allowed when the others are lost: start without it, or stop them and move their directories aside first"
+                            .formatted(lost.isEmpty() ? all : leaderless));
+        }
+        return lost;
+    }
+
+    /// Returns, for each group, the replies of the other nodes that have a log of it.
+    private Map<GroupSettings, Map<String, ProbeReply>> runningMembers(String self)
+            throws InterruptedException {
+        Map<GroupSettings, Map<String, ProbeReply>> running = new HashMap<>();
+        try (PeerClients clients =
+                new PeerClients(self, address -> address, tls, electionTimeoutMax)) {
+            for (int round = 0; round < PROBES; round++) {
+                for (GroupSettings group : groups) {
+                    running.computeIfAbsent(group, _ -> new TreeMap<>())
+                            .putAll(formation(group, self, clients).othersWithLog());
+                }
+                if (groups.stream().allMatch(group -> group.members().size() == 1)) {
+                    break;
+                }
+                TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+            }
+        }
+        return running;
+    }
+
+    private Formation formation(GroupSettings group, String self, PeerClients clients) {
+        return new Formation(
+                settings,
+                () -> group,
+                new GroupSender(RaftGroupId.valueOf(group.id()), clients),
+                self,
+                electionTimeoutMax,
+                Origin.NOTHING,
+                _ -> {},
+                () -> false);
+    }
+
+    private void copyState(GroupSettings group, RaftIdentity former, StoreOptions options)
+            throws IOException {
         RaftFolders folders = new RaftFolders(settings.walDirectory(), group.id());
         folders.discardHalfMade(former.founders().isLogMade(group.id()));
-        var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store()));
+        var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store(group)));
+        RestoredState state = group.restoredState(settings);
+        if (state.isWaiting() && former.founders().isFetching(group.id())) {
+            LOG.warn("a new cluster begins with the restored state of group {}", group.name());
+            return;
+        }
+        // What is waiting now is a copy of the store, made by an attempt that was interrupted.
+        state.discard();
         LogPosition end =
-                RestoredState.make(
-                        settings.dataDirectory(),
+                state.make(
                         "forced-" + UUID.randomUUID(),
                         database ->
                                 OfflineState.copyWhole(
-                                        store(),
+                                        store(group),
                                         options,
                                         sink -> LogEntries.read(folders.log(), sink),
                                         database));
         LOG.warn(
-                "a new cluster begins with what {} has of group {}, up to entry {}",
+                "a new cluster begins with what {} has of group {}, up to entry {}{}",
                 former.raftId(),
                 group.name(),
-                end);
+                end,
+                former.founders().isFetching(group.id())
+                        ? ": this node was still joining, so it may lack much of the data"
+                        : "");
     }
 
-    /// The log first: the state has all of it by then, so that another attempt finds all in what is left.
-    private void putAside() throws IOException {
-        Path stamp =
-                Path.of(
-                        "left",
-                        "%s-%s-%d".formatted(group.name(), group.id(), System.currentTimeMillis()));
+    /// Moves the log first. The state holds all of it by then, so another attempt finds everything in
+    /// what is left.
+    private void putAside(GroupSettings group) throws IOException {
+        Path stamp = GroupLeaver.stamp(group);
         Path log = settings.walDirectory().resolve(stamp);
         Path state = settings.dataDirectory().resolve(stamp);
         new RaftFolders(settings.walDirectory(), group.id()).moveAll(log);
+        if (!Files.exists(store(group))) {
+            return;
+        }
         FileTrees.createDirectories(state);
-        Files.move(store(), state.resolve("state"));
+        Files.move(store(group), state.resolve("state"));
         FileTrees.sync(state);
-        FileTrees.sync(Objects.requireNonNull(store().toAbsolutePath().getParent()));
+        FileTrees.sync(Objects.requireNonNull(store(group).toAbsolutePath().getParent()));
         LOG.warn(
-                "the former log and state are in {} and {}: delete them if all is well",
+                "the former log and state are in {} and {}: delete them when the new cluster has proved to hold all data",
                 log,
                 state);
     }

@@ -36,8 +36,15 @@ record Origin(String name) {
         return fits
                 ? Optional.empty()
                 : Optional.of(
-                        "group %s exists on %s and didn't begin with what was restored here: stop those nodes and restore the snapshot on them, too, or empty %s to join them"
+                        "group %s exists on %s and didn't begin with what was restored here: to use the snapshot, stop those nodes and restore it on them, too; to join them without it, move %s aside"
                                 .formatted(group, founded.keySet(), directory));
+    }
+
+    /// Returns what the log adds while this node waits for others to found a group.
+    String advice() {
+        return isRestored()
+                ? ". A restored snapshot is waiting here: restore it on the other nodes too and start them, or, to serve it alone, start once with --force-new-cluster or name only this node in --initial-cluster (cluster.peers)"
+                : "";
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.lattice.gateway.raft.member;
 
 import io.lattice.gateway.raft.log.DirectoryException;
 import io.lattice.gateway.raft.peer.RaftId;
+import io.lattice.statemachine.backup.RestoredState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -65,15 +66,15 @@ public final class RaftIdentity implements AutoCloseable {
                 .map(raftId -> RaftId.parse(raftId).node());
     }
 
-    /// Gives the node another identity, which is the only founder of a group. Its directories have nothing of any group, and are locked.
-    static void renew(NodeSettings settings, UUID group) throws IOException {
+    /// Gives the node another identity, which is the only founder of some groups. Its directories are locked.
+    static void renew(NodeSettings settings, List<UUID> groups) throws IOException {
         String raftId = RaftId.random(settings.nodeId()).toString();
         IdentityFile file =
                 new IdentityFile(List.of(settings.dataDirectory(), settings.walDirectory()));
         Map<String, String> identity =
                 Map.of(RAFT_ID, raftId, CLUSTER, settings.clusterId().toString());
         try (Founders founders = new Founders(file, identity, new Properties())) {
-            founders.note(group, List.of(raftId));
+            founders.noteAlone(groups, raftId);
         }
     }
 
@@ -92,12 +93,15 @@ public final class RaftIdentity implements AutoCloseable {
         List<Path> directories = file.directories();
         if (data.isEmpty() != wal.isEmpty()) {
             int missing = data.isEmpty() ? 0 : 1;
+            Path empty = directories.get(missing);
+            Path other = directories.get(1 - missing);
+            String owner = contents.get(1 - missing).getProperty(RAFT_ID);
             throw new DirectoryException(
-                    "%s is empty, but %s belongs to %s: a volume is missing, or one of the two was deleted; bring it back, or empty both to rejoin as a new member"
-                            .formatted(
-                                    directories.get(missing),
-                                    directories.get(1 - missing),
-                                    contents.get(1 - missing).getProperty(RAFT_ID)));
+                    RestoredState.isAnyWaiting(empty)
+                            ? "%s holds a restored snapshot, but %s still holds the log of %s from before the restore: move %s aside to start with the snapshot"
+                                    .formatted(empty, other, owner, other)
+                            : "%s is empty, but %s belongs to %s: a volume is missing, or one of the two was deleted; bring it back, or, if other members have the data, move both aside to rejoin as a new member"
+                                    .formatted(empty, other, owner));
         }
         if (!data.equals(wal)) {
             throw new DirectoryException(

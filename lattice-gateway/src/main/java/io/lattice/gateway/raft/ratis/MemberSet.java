@@ -93,10 +93,25 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
         return voters.getFirst().getPriority();
     }
 
-    /// With a member more, in the place of another identity of its node.
+    /// Returns the member with an identity, if it has the given role.
+    public Optional<RaftPeer> find(String raftId, boolean listener) {
+        return in(listener).stream().filter(p -> p.getId().toString().equals(raftId)).findFirst();
+    }
+
+    /// Returns the voter whose place a newcomer takes: an earlier identity of the same node.
+    public Optional<RaftPeer> formerVoter(RaftPeer newcomer) {
+        return voters.stream().filter(p -> isSameNode(p, newcomer)).findFirst();
+    }
+
+    /// A node that lost its disk may have been given another id, but it has the same address.
+    private static boolean isSameNode(RaftPeer one, RaftPeer other) {
+        return nodeOf(one).equals(nodeOf(other)) || one.getAddress().equals(other.getAddress());
+    }
+
+    /// Returns these members and one more, which replaces other identities of its node in that role.
     public MemberSet with(RaftPeer peer, boolean listener) {
         List<RaftPeer> changed = new ArrayList<>(in(listener));
-        changed.removeIf(p -> nodeOf(p).equals(nodeOf(peer)));
+        changed.removeIf(p -> isSameNode(p, peer));
         changed.add(RaftPeer.newBuilder(peer).setPriority(priority()).build());
         return listener ? new MemberSet(voters, changed) : new MemberSet(changed, listeners);
     }

@@ -2,10 +2,8 @@ package io.lattice.gateway.raft.ratis;
 
 import io.lattice.gateway.raft.write.LeadershipView;
 import io.lattice.gateway.raft.write.Voters;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -21,17 +19,13 @@ import org.jspecify.annotations.Nullable;
 /// doesn't lead, and knows no leader and no term. Thread-safe.
 public final class RaftView implements LeadershipView {
     private final String raftId;
-    private final long silentMsMax;
-    private final long forgottenMs;
+    private final RaftPeerId peerId;
     private volatile RaftServer.@Nullable Division division;
 
     /// @param raftId this node's identity
-    /// @param electionTimeoutMax how long a listener may hear nothing of a leader
-    /// @param forgottenAfter how long an append may take ([AppendsInTurn])
-    public RaftView(String raftId, Duration electionTimeoutMax, Duration forgottenAfter) {
+    public RaftView(String raftId) {
         this.raftId = raftId;
-        this.silentMsMax = electionTimeoutMax.toMillis();
-        this.forgottenMs = forgottenAfter.toMillis();
+        this.peerId = RaftPeerId.valueOf(raftId);
     }
 
     /// Ratis has opened the division.
@@ -101,45 +95,33 @@ public final class RaftView implements LeadershipView {
     @Override
     public @Nullable String leader() {
         var leader = isOpen() ? info().getLeaderId() : null;
-        return leader == null || isForsaken() ? null : leader.toString();
-    }
-
-    /// A follower forgets a leader that falls silent when it stands for election. A listener never does, so Ratis goes on naming it.
-    private boolean isForsaken() {
-        if (!hasListenersRole()) {
-            return false;
-        }
-        FollowerInfoProto heard = info().getRoleInfoProto().getFollowerInfo();
-        long silentMs = heard.getLeaderInfo().getLastRpcElapsedTimeMs();
-        // What comes from a leader and takes long is no silence. But Ratis also counts what it has
-        // dropped.
-        return silentMs > forgottenMs || (silentMs > silentMsMax && heard.getOutstandingOp() == 0);
+        return leader == null ? null : leader.toString();
     }
 
     /// Whether this node is a voter, or is becoming or was one while the configuration changes.
     public boolean isVoter() {
-        return voters().contains(raftId);
+        return isVoter(raftId);
+    }
+
+    /// The same for any identity.
+    public boolean isVoter(String member) {
+        return voters().contains(member);
     }
 
     /// Whether this node is a member of the group that has the data and doesn't vote.
     public boolean isListener() {
-        return listeners().contains(raftId);
+        return configuration().getPeer(peerId, RaftPeerRole.LISTENER) != null;
     }
 
-    /// Whether that is committed.
-    public boolean isCommittedListener() {
-        return isListener() && isInForce(configuration());
+    /// Whether this node's log names it as a voter or as a listener.
+    public boolean isMember() {
+        return addressOf(raftId) != null;
     }
 
     /// Whether a configuration is committed, and no change of it is under way.
     public boolean isInForce(RaftConfiguration configuration) {
         return MemberSet.areSettled(configuration)
                 && configuration.getLogEntryIndex() <= committedIndex();
-    }
-
-    /// Whether Ratis has this node neither vote nor stand for election.
-    public boolean hasListenersRole() {
-        return info().getCurrentRole() == RaftPeerRole.LISTENER;
     }
 
     @Override

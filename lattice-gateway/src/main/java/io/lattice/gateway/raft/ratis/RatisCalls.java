@@ -19,7 +19,9 @@ import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.MemberRoles;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -109,7 +111,7 @@ public final class RatisCalls implements LocalDivision {
             RaftServer.Division division = division();
             DivisionInfo info = division.getInfo();
             if (info.getLifeCycleState().isRunning()
-                    && (info.isFollower() || info.isListener())
+                    && info.isFollower()
                     && division.getRaftLog()
                             .contains(TermIndex.valueOf(position.term(), position.index()))) {
                 apply(division, position.index(), position.term());
@@ -144,6 +146,7 @@ public final class RatisCalls implements LocalDivision {
                 GroupManagementRequest.newAdd(
                         clientId, server.getId(), callIds.incrementAndGet(), group, fresh),
                 "opened");
+        MemberRoles.follow(division());
     }
 
     /// Has Ratis take its log for committed up to an index, as the process before this one knew it to be. Else it would learn that from a
@@ -183,11 +186,20 @@ public final class RatisCalls implements LocalDivision {
         }
     }
 
-    /// Changes the members, as the leader, if they still are `current`. No node may be in both in different roles: a leader that is
-    /// elected before such a change is complete fails while it begins (`LeaderStateImpl`, Ratis 3.3.0), and so does every other.
+    /// Appends a configuration in which one member has the other role.
+    ///
+    /// @return false if this node does not lead, or if `current` is not the committed configuration
+    public static boolean changeRole(
+            RaftServer.Division division, RaftConfiguration current, MemberSet changed) {
+        return MemberRoles.changeRole(division, current, changed.voters(), changed.listeners());
+    }
+
+    /// Adds, removes or moves members if this node leads and they still are `current`. No member may
+    /// have different roles in the two sets; [#changeRole] does that.
     public CompletableFuture<RaftClientReply> changeMembers(MemberSet current, MemberSet changed)
             throws IOException {
-        return server.setConfigurationAsync(
+        return MemberRoles.reconfigure(
+                division(),
                 new SetConfigurationRequest(
                         clientId,
                         server.getId(),

@@ -61,7 +61,7 @@ class FormationTest {
                         stopping::get);
         return CompletableFuture.supplyAsync(() -> {
             try {
-                return formation.founders();
+                return Optional.of(formation.entry().founders()).filter(all -> !all.isEmpty());
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }

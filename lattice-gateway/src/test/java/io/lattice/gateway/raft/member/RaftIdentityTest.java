@@ -32,7 +32,7 @@ class RaftIdentityTest {
 
     private static String created(NodeSettings settings) throws IOException {
         try (RaftIdentity identity = RaftIdentity.open(settings)) {
-            identity.founders().note(GROUP, List.of(identity.raftId(), "n2~1"));
+            identity.founders().note(GROUP, List.of(identity.raftId(), "n2~1"), 7);
             return identity.raftId();
         }
     }
@@ -93,6 +93,7 @@ class RaftIdentityTest {
         try (RaftIdentity reopened = RaftIdentity.open(settings())) {
             assertThat(reopened.raftId()).isEqualTo(raftId);
             assertThat(reopened.founders().of(GROUP)).containsExactly(raftId, "n2~1");
+            assertThat(reopened.founders().publicId(GROUP)).isEqualTo(7);
             assertThat(reopened.founders().isLogMade(GROUP)).isFalse();
         }
     }
@@ -190,7 +191,7 @@ class RaftIdentityTest {
         Path wal = settings().walDirectory();
         String withoutFounders = text(wal.resolve(MARKER));
         try (RaftIdentity identity = RaftIdentity.open(settings())) {
-            identity.founders().note(GROUP, List.of(raftId, "n2~1"));
+            identity.founders().note(GROUP, List.of(raftId, "n2~1"), 7);
         }
         Files.move(wal.resolve(MARKER), wal.resolve(MARKER + ".tmp"));
         Files.writeString(wal.resolve(MARKER), withoutFounders);

@@ -1,6 +1,7 @@
 package org.apache.ratis.server.impl;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.NullMarked;
 /// So what changes term or role takes the member's lock here, and looks whether it still is what the election has seen. Thread-safe.
 @NullMarked
 final class Candidacy implements LeaderElection.ServerInterface {
+    private static final String NO_VOTE = "not a voter";
+
     private final RaftServerImpl member;
     private final boolean preVote;
 
@@ -68,10 +71,21 @@ final class Candidacy implements LeaderElection.ServerInterface {
         var _ = member.changeToFollowerAndPersistMetadata(term, false, result);
     }
 
+    /// Ends the candidacy of a member that is not a voter. Ratis would close the division, although
+    /// the member may be a listener, or may be joining.
     @Override
     public void shutdown() {
-        member.close();
-        member.getStateMachine().event().notifyServerShutdown(member.getRoleInfoProto(), false);
+        synchronized (member) {
+            if (stands()) {
+                try {
+                    var _ =
+                            member.changeToFollowerAndPersistMetadata(
+                                    getCurrentTerm(), false, NO_VOTE);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        }
     }
 
     @Override
