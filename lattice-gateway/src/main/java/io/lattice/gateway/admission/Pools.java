@@ -11,12 +11,19 @@ import java.util.stream.Collectors;
 /// The [Pool] of each [Limit] of a node, for all of its groups. Thread-safe.
 public final class Pools {
     private final Map<Limit, Pool> pools = new EnumMap<>(Limit.class);
+    private final Capacity capacity;
 
     /// Creates pools that are undivided until [#divide] names the tenants.
     public Pools(Capacity capacity) {
+        this.capacity = capacity;
         for (Limit limit : Limit.values()) {
             pools.put(limit, new Pool(limit, capacity));
         }
+    }
+
+    /// Returns the configured limits.
+    public Capacity capacity() {
+        return capacity;
     }
 
     /// Returns the pool of a limit.

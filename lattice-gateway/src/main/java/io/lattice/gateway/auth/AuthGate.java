@@ -10,9 +10,11 @@ import io.lattice.gateway.admission.RefusableListener;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.json.CallHeaders;
 import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.security.ClientName;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
@@ -39,6 +41,7 @@ public final class AuthGate implements ServerInterceptor {
     private final LinearizableGate gate;
     private final Tokens tokens;
     private final boolean certificateUsers;
+    private final EndableStreams streams = new EndableStreams();
 
     /// @param gate waits for tokens that this node doesn't know yet
     /// @param certificateUsers whether the common name of a client's certificate is its user
@@ -93,7 +96,19 @@ public final class AuthGate implements ServerInterceptor {
                 caller.introduce(node.auth(keyspace));
             }
             Need need = Need.of(method.getFullMethodName());
-            return new Listener<>(next.startCall(call, headers), call, context, need) {
+            // Locks are checked at each step, and keepalives one by one.
+            boolean guarded =
+                    !method.getType().serverSendsOneMessage()
+                            && !LeaseGrpc.SERVICE_NAME.equals(method.getServiceName());
+            ServerCall.Listener<Q> service =
+                    guarded
+                            ? streams.guard(
+                                    call,
+                                    headers,
+                                    next,
+                                    new StreamAccess(() -> node.auth(keyspace), caller))
+                            : next.startCall(call, headers);
+            return new Listener<>(service, call, context, need) {
                 @Override
                 @Nullable Status refusal(Need needed) {
                     return AuthGate.this.refusal(keyspace, caller, needed);
@@ -102,6 +117,11 @@ public final class AuthGate implements ServerInterceptor {
         } finally {
             context.detach(outer);
         }
+    }
+
+    /// Ends the idle streams whose users have lost access.
+    void endDenied() {
+        streams.endDenied();
     }
 
     private @Nullable Status refusal(int keyspace, Credentials caller, Need need) {

@@ -4,12 +4,16 @@ import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.gateway.raft.write.Proposer;
 import io.lattice.gateway.rpc.CommandAnswer;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
+import io.lattice.gateway.rpc.Releasing;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.proto.authpb.Permission;
@@ -80,6 +84,12 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     /// Of a user's name in UTF-8: each of its tokens and leases remembers it.
     static final int NAME_BYTES_MAX = 512;
 
+    /// Of a role's name in UTF-8: it is a key in a snapshot, and etcd can change no longer one.
+    private static final int ROLE_NAME_BYTES_MAX = 32_768;
+
+    /// What a user, role or permission takes beside its text, at most.
+    private static final int ENTRY_BYTES = 256;
+
     private static final Status PASSWORD_TOO_LONG =
             Status.UNKNOWN.withDescription(
                     "bcrypt: password length exceeds " + Passwords.BYTES_MAX + " bytes");
@@ -90,15 +100,19 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     private final RequestLimits limits;
     private final Passwords passwords;
     private final Login login;
+    private final Pool memory;
 
     /// @param gate reads have to pass it
+    /// @param memory bounds the bytes of users, roles and permissions
     AuthService(
             GroupHandle node,
             Headers headers,
             LinearizableGate gate,
             RequestLimits limits,
             Tokens tokens,
-            Passwords passwords) {
+            Passwords passwords,
+            Pool memory) {
+        this.memory = memory;
         this.node = node;
         this.headers = headers;
         this.gate = gate;
@@ -351,6 +365,15 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
+        int bytes = request.getNameBytes().size();
+        if (bytes > ROLE_NAME_BYTES_MAX) {
+            new Reply<>(observer)
+                    .fail(
+                            Status.INVALID_ARGUMENT.withDescription(
+                                    "lattice: found a role name of %d bytes; allowed are %d"
+                                            .formatted(bytes, ROLE_NAME_BYTES_MAX)));
+            return;
+        }
         propose(observer, AuthCommand.newBuilder().setRoleAdd(request));
     }
 
@@ -386,6 +409,20 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         if (limits.isTooLarge(command.getAuth().getSerializedSize())) {
             throw new RefusalException(Refusal.REQUEST_TOO_LARGE);
         }
-        node.proposer().propose(command.build(), new CommandAnswer<>(reply));
+        Proposer.Completion answer = new CommandAnswer<>(reply);
+        if (grows(command.getAuth())) {
+            Share share = memory.of(tenant.keyspace());
+            long bytes = ENTRY_BYTES + (long) command.getAuth().getSerializedSize();
+            share.take(bytes);
+            answer = new Releasing(share, bytes, answer);
+        }
+        node.proposer().propose(command.build(), answer);
+    }
+
+    private static boolean grows(AuthCommand change) {
+        return change.hasUserAdd()
+                || change.hasUserGrantRole()
+                || change.hasRoleAdd()
+                || change.hasRoleGrantPermission();
     }
 }

@@ -2,7 +2,10 @@ package io.lattice.gateway.auth;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.config.LatticeConfig;
+import io.lattice.gateway.config.Limit;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -13,6 +16,7 @@ import java.time.Clock;
 public final class Authentication {
     private final AuthGate gate;
     private final AuthService service;
+    private final Tokens tokens;
 
     /// @param gate what has to be linearizable has to pass it
     public Authentication(
@@ -21,13 +25,16 @@ public final class Authentication {
             LinearizableGate gate,
             RequestLimits limits,
             LatticeConfig config,
-            Passwords passwords) {
-        Tokens tokens = tokens(node, config);
+            Passwords passwords,
+            Pools pools) {
+        this.tokens = tokens(node, config, pools.of(Limit.TOKENS));
         this.gate = new AuthGate(node, gate, tokens, config.auth().certificateUsers());
-        this.service = new AuthService(node, headers, gate, limits, tokens, passwords);
+        this.service =
+                new AuthService(
+                        node, headers, gate, limits, tokens, passwords, pools.of(Limit.AUTH_BYTES));
     }
 
-    private static Tokens tokens(GroupHandle node, LatticeConfig config) {
+    private static Tokens tokens(GroupHandle node, LatticeConfig config, Pool places) {
         LatticeConfig.Auth auth = config.auth();
         if (auth.jwt() != null) {
             return new SignedTokens(
@@ -36,7 +43,7 @@ public final class Authentication {
                     config.tenants().defaultTenant(),
                     Clock.systemUTC());
         }
-        SimpleTokens simple = new SimpleTokens(auth.tokenTtl(), System::nanoTime);
+        SimpleTokens simple = new SimpleTokens(auth.tokenTtl(), System::nanoTime, places);
         node.tellOfTokens(simple);
         return simple;
     }
@@ -44,6 +51,18 @@ public final class Authentication {
     /// Goes before all services of the group.
     public ServerInterceptor gate() {
         return gate;
+    }
+
+    /// Ends the idle streams whose users have lost access. Must be called periodically.
+    public void endDenied() {
+        gate.endDenied();
+    }
+
+    /// Releases the tokens of a group that leaves the node.
+    public void stop() {
+        if (tokens instanceof SimpleTokens simple) {
+            simple.lost();
+        }
     }
 
     /// etcdserverpb.Auth.

@@ -1,20 +1,25 @@
 package io.lattice.gateway.auth;
 
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.auth.TokenListener;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Random texts that the log gives to users, so that all nodes know them. They are in memory only: after a restart users log in
-/// again. A token is good until it wasn't used here for a while. Of too many, those that were used longest ago go first.
+/// again. A token is good until it wasn't used here for a while. A tenant that has too many loses
+/// its least recently used one: refusing logins instead would lock its administrators out too.
 final class SimpleTokens implements Tokens, TokenListener {
-    private static final int TOKENS_MAX = 100_000;
+
     private static final int PREFIX_LETTERS = 16;
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
@@ -22,22 +27,24 @@ final class SimpleTokens implements Tokens, TokenListener {
     private final LongSupplier nanoClock;
     private final SecureRandom random = new SecureRandom();
 
-    /// In the order of their last use. Guarded by this.
-    private final Map<String, Token> tokens = new LinkedHashMap<>(16, 0.75f, true);
+    private final Pool places;
+
+    /// By keyspace, each in the order of their last use. Guarded by this.
+    private final Map<Integer, Map<String, Token>> tokens = new HashMap<>();
 
     private static final class Token {
-        private final int keyspace;
+
         private final String user;
         private long usedNanos;
 
-        Token(int keyspace, String user, long usedNanos) {
-            this.keyspace = keyspace;
+        Token(String user, long usedNanos) {
             this.user = user;
             this.usedNanos = usedNanos;
         }
     }
 
-    SimpleTokens(Duration ttl, LongSupplier nanoClock) {
+    SimpleTokens(Duration ttl, LongSupplier nanoClock, Pool places) {
+        this.places = places;
         this.ttlNanos = ttl.toNanos();
         this.nanoClock = nanoClock;
     }
@@ -66,13 +73,17 @@ final class SimpleTokens implements Tokens, TokenListener {
 
     @Override
     public synchronized @Nullable Requester find(Tenant tenant, String token, long authRevision) {
-        Token known = tokens.get(token);
+        Token known = of(tenant.keyspace()).get(token);
         long now = nanoClock.getAsLong();
-        if (known == null || known.keyspace != tenant.keyspace() || isOver(known, now)) {
+        if (known == null || isOver(known, now)) {
             return null;
         }
         known.usedNanos = now;
         return new Requester(known.user, authRevision);
+    }
+
+    private Map<String, Token> of(int keyspace) {
+        return tokens.computeIfAbsent(keyspace, _ -> new LinkedHashMap<>(16, 0.75f, true));
     }
 
     private boolean isOver(Token token, long now) {
@@ -82,25 +93,47 @@ final class SimpleTokens implements Tokens, TokenListener {
     @Override
     public synchronized void given(int keyspace, String user, String token) {
         long now = nanoClock.getAsLong();
-        Iterator<Token> oldest = tokens.values().iterator();
-        while (oldest.hasNext() && (isOver(oldest.next(), now) || tokens.size() >= TOKENS_MAX)) {
-            oldest.remove();
+        // Of all tenants: an idle tenant's tokens would otherwise keep their places.
+        tokens.keySet().forEach(each -> removeExpired(each, now));
+        Map<String, Token> own = of(keyspace);
+        Share share = places.of(keyspace);
+        if (own.put(token, new Token(user, now)) != null || share.tryTake(1)) {
+            return;
         }
-        tokens.put(token, new Token(keyspace, user, now));
+        if (own.size() == 1) {
+            share.add(1);
+        } else {
+            own.remove(own.keySet().iterator().next());
+        }
+    }
+
+    private void removeExpired(int keyspace, long now) {
+        Iterator<Token> oldest = of(keyspace).values().iterator();
+        while (oldest.hasNext() && isOver(oldest.next(), now)) {
+            oldest.remove();
+            places.of(keyspace).release(1);
+        }
+    }
+
+    private void remove(int keyspace, Predicate<Token> which) {
+        Map<String, Token> own = of(keyspace);
+        int before = own.size();
+        own.values().removeIf(which);
+        places.of(keyspace).release(before - own.size());
     }
 
     @Override
     public synchronized void taken(int keyspace, String user) {
-        tokens.values().removeIf(token -> token.keyspace == keyspace && token.user.equals(user));
+        remove(keyspace, token -> token.user.equals(user));
     }
 
     @Override
     public synchronized void takenAll(int keyspace) {
-        tokens.values().removeIf(token -> token.keyspace == keyspace);
+        remove(keyspace, _ -> true);
     }
 
     @Override
     public synchronized void lost() {
-        tokens.clear();
+        tokens.keySet().forEach(this::takenAll);
     }
 }

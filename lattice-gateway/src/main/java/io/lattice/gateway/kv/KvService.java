@@ -262,7 +262,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             return new CommandAnswer<>(reply);
         }
         PacedRead.Where where = place();
-        LargeAnswer answer = new LargeAnswer(where.reads().memory(), stream);
+        LargeAnswer answer = new LargeAnswer(where.reads().memory().of(where.keyspace()), stream);
         PacedCall paced = new PacedCall(call, answer::close);
         return new CommandAnswer<>(
                 reply,

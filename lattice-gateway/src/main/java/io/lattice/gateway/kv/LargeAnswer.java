@@ -10,13 +10,13 @@ final class LargeAnswer {
     /// Smaller ones aren't counted.
     private static final int BYTES_MIN = 64 << 10;
 
-    private final AnswerMemory memory;
+    private final AnswerMemory.Account memory;
     private final StreamControl stream;
     private final AtomicReference<AnswerMemory.@Nullable Claim> claim = new AtomicReference<>();
     private volatile boolean closed;
 
     /// @param stream of the call, which is ended if the client takes nothing while others need the memory
-    LargeAnswer(AnswerMemory memory, StreamControl stream) {
+    LargeAnswer(AnswerMemory.Account memory, StreamControl stream) {
         this.memory = memory;
         this.stream = stream;
     }

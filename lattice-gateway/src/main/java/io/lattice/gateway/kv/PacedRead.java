@@ -184,7 +184,7 @@ abstract class PacedRead implements AnswerMemory.Holder {
         } else if (!over) {
             AnswerMemory.Claim mine = claim;
             if (mine == null) {
-                mine = where.reads.memory().claim(claimedBytes, this);
+                mine = where.reads.memory().of(where.keyspace).claim(claimedBytes, this);
                 claim = mine;
             }
             if (mine.isHeld()) {

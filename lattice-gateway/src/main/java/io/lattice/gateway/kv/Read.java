@@ -84,7 +84,10 @@ final class Read<A extends MessageLite> {
         int bytes = answer.getSerializedSize();
         if (bytes > UNCLAIMED_BYTES_MAX) {
             AnswerMemory.Claim mine =
-                    where.reads().memory().tryClaim(bytes, () -> stream.reset(false));
+                    where.reads()
+                            .memory()
+                            .of(where.keyspace())
+                            .tryClaim(bytes, () -> stream.reset(false));
             if (mine == null) {
                 return false;
             }

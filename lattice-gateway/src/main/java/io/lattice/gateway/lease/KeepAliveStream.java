@@ -2,6 +2,7 @@ package io.lattice.gateway.lease;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.raft.write.ProposalFailure;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -25,6 +26,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
     private final Renewals renewals;
+    private final Share inFlight;
     private final Permit permit;
     private final Supplier<ResponseHeader> header;
     private final Consumer<KeepAliveStream> ended;
@@ -39,17 +41,20 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         void ask(long lease, Runnable permitted, Consumer<RuntimeException> refused);
     }
 
+    /// @param inFlight the tenant's keepalives; the stream fails if it has no place for one
     /// @param permit asked before each renewal
     /// @param header what the answer to a request that comes now has to carry
     /// @param ended told when the stream is over
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> call,
             Renewals renewals,
+            Share inFlight,
             Permit permit,
             Supplier<ResponseHeader> header,
             Consumer<KeepAliveStream> ended) {
         this.call = call;
         this.renewals = renewals;
+        this.inFlight = inFlight;
         this.permit = permit;
         this.header = header;
         this.ended = ended;
@@ -72,13 +77,22 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             }
             unanswered++;
         }
+        if (!inFlight.tryTake(1)) {
+            fail(inFlight.refusal(1).asRuntimeException());
+            return;
+        }
         long id = request.getID();
         try {
             before = header.get();
-            permit.ask(id, () -> renew(id, before), this::fail);
+            permit.ask(id, () -> renew(id, before), this::failRenewal);
         } catch (RuntimeException e) {
-            fail(e);
+            failRenewal(e);
         }
+    }
+
+    private void failRenewal(RuntimeException cause) {
+        inFlight.release(1);
+        fail(cause);
     }
 
     private void renew(long id, ResponseHeader before) {
@@ -87,12 +101,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
                 new Renewals.Answer() {
                     @Override
                     public void renewed(long ttlSeconds) {
+                        inFlight.release(1);
                         answer(before, id, ttlSeconds);
                     }
 
                     @Override
                     public void failed(ProposalFailure failure) {
-                        fail(ErrorMapper.status(failure).asRuntimeException());
+                        failRenewal(ErrorMapper.status(failure).asRuntimeException());
                     }
                 });
     }

@@ -5,9 +5,12 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Route;
+import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
+import io.lattice.gateway.config.Limit;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.raft.write.ProposalFailure;
 import io.lattice.gateway.raft.write.Proposer;
@@ -15,6 +18,7 @@ import io.lattice.gateway.rpc.CommandAnswer;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
+import io.lattice.gateway.rpc.Releasing;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.proto.command.Command;
@@ -64,17 +68,21 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final Set<KeepAliveStream> streams = ConcurrentHashMap.newKeySet();
     private final SecureRandom random = new SecureRandom();
     private final long keysBytesMax;
+    private final Pools pools;
 
     /// @param scans runs what may take long: lists, and the answers of many renewals
     /// @param gate what claims to be linearizable has to pass it, and grants too
     /// @param keysBytesMax memory for the list of a lease's keys
+    /// @param pools bound the leases and the keepalives in flight
     public LeaseService(
             GroupHandle node,
             Headers headers,
             RequestLimits limits,
             FairExecutor scans,
             LinearizableGate gate,
-            long keysBytesMax) {
+            long keysBytesMax,
+            Pools pools) {
+        this.pools = pools;
         this.keysBytesMax = keysBytesMax;
         this.gate = gate;
         this.node = node;
@@ -99,9 +107,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Tenant tenant = Tenant.current();
         long ttl = tenant.leaseTtl().grant(request.getTTL());
         if (request.getID() != 0) {
-            propose(tenant.route(), granting(request.getID(), ttl), new CommandAnswer<>(reply));
+            reply.guard(() ->
+                    propose(
+                            tenant.route(),
+                            granting(request.getID(), ttl),
+                            new CommandAnswer<>(reply)));
         } else {
-            grantAnyId(tenant.route(), ttl, reply);
+            reply.guard(() -> grantAnyId(tenant.route(), ttl, reply));
         }
     }
 
@@ -109,8 +121,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build();
     }
 
+    /// @throws StatusRuntimeException if the tenant may not have another lease
     private void propose(Route route, LeaseGrantRequest grant, Proposer.Completion completion) {
-        node.proposer().propose(route.command().setLeaseGrant(grant).build(), completion);
+        Share leases = pools.of(Limit.LEASES).of(route.keyspace());
+        leases.take(1);
+        node.proposer()
+                .propose(
+                        route.command().setLeaseGrant(grant).build(),
+                        new Releasing(leases, 1, completion));
     }
 
     /// With a positive id of the server's choice; another one if by chance that exists.
@@ -128,7 +146,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                             // once, and submitting may block.
                             reply.guard(() ->
                                     scans.of(route.keyspace())
-                                            .execute(() -> grantAnyId(route, ttl, reply)));
+                                            .execute(() ->
+                                                    reply.guard(
+                                                            () -> grantAnyId(route, ttl, reply))));
                         } else {
                             answer.done(outcome);
                         }
@@ -161,6 +181,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 new KeepAliveStream(
                         (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
                         renewals.of(route),
+                        pools.of(Limit.KEEPALIVES).of(route.keyspace()),
                         permit(route.keyspace()),
                         () -> header(route.keyspace()),
                         streams::remove);

@@ -39,16 +39,19 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
-        waiting.begin(observer, (calls, client) -> client.send(campaign(calls, request)));
+        waiting.begin(
+                observer, (calls, client) -> client.send(campaign(calls, client.place(), request)));
     }
 
-    private static CampaignResponse campaign(BlockingTenantClient calls, CampaignRequest request)
+    private static CampaignResponse campaign(
+            BlockingTenantClient calls, WaitingCalls.Place waiter, CampaignRequest request)
             throws InterruptedException {
+        WaitQueue line = WaitQueue.of(request.getName());
+        line.admit(calls, waiter, request.getLease());
         long lease =
                 request.getLease() == 0
                         ? calls.grant(LockService.SESSION_SECONDS)
                         : request.getLease();
-        WaitQueue line = WaitQueue.of(request.getName());
         ByteString key = line.key(lease);
         TxnResponse joined =
                 calls.txn(
@@ -71,9 +74,14 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             }
         }
         try {
-            line.awaitTurn(calls, place.getRev() - 1);
+            line.awaitTurn(calls, waiter, place.getRev() - 1);
         } catch (InterruptedException e) {
             WaitingCalls.cleanUp(() -> resign(calls, place.build()));
+            throw e;
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+                WaitingCalls.cleanUp(() -> resign(calls, place.build()));
+            }
             throw e;
         }
         return CampaignResponse.newBuilder().setHeader(joined.getHeader()).setLeader(place).build();
@@ -179,6 +187,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         waiting.begin(
                 observer,
                 (calls, client) -> {
+                    client.place().take();
                     while (true) {
                         follow(calls, WaitQueue.of(request.getName()), client);
                     }

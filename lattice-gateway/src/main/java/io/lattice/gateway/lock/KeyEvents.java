@@ -1,7 +1,9 @@
 package io.lattice.gateway.lock;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.mvccpb.Event;
@@ -97,7 +99,11 @@ final class KeyEvents implements AutoCloseable {
             List<Event> events = new ArrayList<>(batch.events().size());
             for (WatchEvent event : batch.events()) {
                 try {
-                    events.add(Event.parseFrom(event.encoded()));
+                    // All observers of an election share the bytes of a value.
+                    CodedInputStream encoded =
+                            UnsafeByteOperations.unsafeWrap(event.encoded()).newCodedInput();
+                    encoded.enableAliasing(true);
+                    events.add(Event.parser().parseFrom(encoded));
                 } catch (InvalidProtocolBufferException e) {
                     throw new IllegalStateException("an event of our own can't be parsed", e);
                 }

@@ -29,13 +29,16 @@ public final class LockService extends LockGrpc.LockImplBase {
 
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
-        waiting.begin(observer, (calls, client) -> client.send(lock(calls, request)));
+        waiting.begin(
+                observer, (calls, client) -> client.send(lock(calls, client.place(), request)));
     }
 
-    private static LockResponse lock(BlockingTenantClient calls, LockRequest request)
+    private static LockResponse lock(
+            BlockingTenantClient calls, WaitingCalls.Place place, LockRequest request)
             throws InterruptedException {
-        long lease = request.getLease() == 0 ? calls.grant(SESSION_SECONDS) : request.getLease();
         WaitQueue line = WaitQueue.of(request.getName());
+        line.admit(calls, place, request.getLease());
+        long lease = request.getLease() == 0 ? calls.grant(SESSION_SECONDS) : request.getLease();
         ByteString key = line.key(lease);
         TxnResponse joined =
                 calls.txn(
@@ -57,7 +60,7 @@ public final class LockService extends LockGrpc.LockImplBase {
         }
         RangeResponse own;
         try {
-            line.awaitTurn(calls, since - 1);
+            line.awaitTurn(calls, place, since - 1);
             own = calls.range(RangeRequest.newBuilder().setKey(key).build());
         } catch (InterruptedException | StatusRuntimeException e) {
             WaitingCalls.cleanUp(() -> calls.delete(key));

@@ -8,6 +8,7 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.mvccpb.Event;
 import io.lattice.proto.mvccpb.KeyValue;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Those who wait for a lock or to lead, in the order in which they came: keys "name/lease" by their create revision, as in
@@ -42,8 +43,27 @@ record WaitQueue(ByteString prefix) {
                 .setSortOrder(RangeRequest.SortOrder.ASCEND);
     }
 
+    /// Takes a place before the caller joins the line, so that a refusal leaves nothing behind. A
+    /// caller that will be first needs none.
+    ///
+    /// @param lease of the caller; 0 if it has none yet
+    /// @throws io.grpc.StatusRuntimeException if the caller would wait and there is no place
+    void admit(BlockingTenantClient calls, WaitingCalls.Place place, long lease)
+            throws InterruptedException {
+        if (place.tryTake()) {
+            return;
+        }
+        List<KeyValue> holder = calls.range(first().setKeysOnly(true).build()).getKvsList();
+        if (!holder.isEmpty() && !holder.getFirst().getKey().equals(key(lease))) {
+            place.take();
+        }
+    }
+
     /// Waits until nobody is left who came at or before a revision.
-    void awaitTurn(BlockingTenantClient calls, long lastBefore) throws InterruptedException {
+    ///
+    /// @throws io.grpc.StatusRuntimeException if the caller has to wait and there is no place
+    void awaitTurn(BlockingTenantClient calls, WaitingCalls.Place place, long lastBefore)
+            throws InterruptedException {
         RangeRequest lastOfThem =
                 first().setSortOrder(RangeRequest.SortOrder.DESCEND)
                         .setMaxCreateRevision(lastBefore)
@@ -54,6 +74,7 @@ record WaitQueue(ByteString prefix) {
             if (found.getKvsCount() == 0) {
                 return;
             }
+            place.take();
             awaitDeletion(calls, found.getKvs(0).getKey(), found.getHeader().getRevision());
         }
     }

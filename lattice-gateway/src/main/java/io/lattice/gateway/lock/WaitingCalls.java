@@ -5,6 +5,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
@@ -19,18 +22,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Calls that may wait for long, for a lock for example: each has a virtual thread, which is interrupted when its client goes or
-/// the node stops. At most 10,000 on a node; further ones are refused. Thread-safe.
+/// the node stops. A call that waits needs one of its tenant's places. Thread-safe.
 public final class WaitingCalls {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingCalls.class);
-    private static final int CALLS_MAX = 10_000;
 
     private final BlockingTenantClient calls;
-    private final Semaphore free = new Semaphore(CALLS_MAX);
+    private final Pool places;
     private final Set<Thread> running = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
 
     /// Serves calls by way of this node's services for single keys and leases.
-    public WaitingCalls(GroupHandle node, Headers headers, KvService keys, LeaseService leases) {
+    public WaitingCalls(
+            GroupHandle node, Headers headers, KvService keys, LeaseService leases, Pool places) {
+        this.places = places;
         this.calls = new BlockingTenantClient(node, headers, keys, leases);
     }
 
@@ -44,10 +48,40 @@ public final class WaitingCalls {
         void run(BlockingTenantClient calls, Client<T> client) throws InterruptedException;
     }
 
+    /// A call's place among those that wait. Belongs to the call's thread.
+    static final class Place {
+        private final Share places;
+        private boolean taken;
+
+        private Place(Share places) {
+            this.places = places;
+        }
+
+        /// Takes the place if the call does not have it yet, and returns whether it has it now.
+        boolean tryTake() {
+            taken = taken || places.tryTake(1);
+            return taken;
+        }
+
+        /// @throws StatusRuntimeException if the tenant has no place left
+        void take() {
+            if (!tryTake()) {
+                throw places.refusal(1).asRuntimeException();
+            }
+        }
+
+        private void release() {
+            if (taken) {
+                taken = false;
+                places.release(1);
+            }
+        }
+    }
+
     /// Who called.
     ///
     /// @param <T> response message
-    record Client<T>(ServerCallStreamObserver<T> observer, Semaphore ready) {
+    record Client<T>(ServerCallStreamObserver<T> observer, Semaphore ready, Place place) {
         /// Sends a response, when there is room for it.
         void send(T response) throws InterruptedException {
             while (!observer.isReady()) {
@@ -59,13 +93,11 @@ public final class WaitingCalls {
 
     /// Begins a call; within the service's method.
     <T> void begin(StreamObserver<T> observer, Steps<T> steps) {
-        if (!free.tryAcquire()) {
-            observer.onError(
-                    ErrorMapper.status(ProposalFailure.TOO_MANY_REQUESTS).asRuntimeException());
-            return;
-        }
+
         ServerCallStreamObserver<T> call = (ServerCallStreamObserver<T>) observer;
-        Client<T> client = new Client<>(call, new Semaphore(0));
+        Client<T> client =
+                new Client<>(
+                        call, new Semaphore(0), new Place(places.of(Tenant.current().keyspace())));
         Thread thread =
                 Thread.ofVirtual()
                         .name("lattice-waiting")
@@ -77,7 +109,7 @@ public final class WaitingCalls {
                                                 run(client, steps);
                                             } finally {
                                                 running.remove(Thread.currentThread());
-                                                free.release();
+                                                client.place().release();
                                             }
                                         }));
         call.setOnCancelHandler(thread::interrupt);

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.raft.ratis.RaftView;
@@ -67,7 +68,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     private final GroupHandle node;
     private final Headers headers;
-    private final SpaceReclaimer reclaimer;
+    private final SpaceKeeper space;
     private final FairExecutor scans;
     private final LinearizableGate gate;
     private final SnapshotStreams snapshots;
@@ -78,15 +79,16 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     public MaintenanceService(
             GroupHandle node,
             Headers headers,
-            SpaceReclaimer reclaimer,
+            SpaceKeeper space,
             FairExecutor scans,
             LinearizableGate gate,
-            AnswerMemory answers) {
+            AnswerMemory answers,
+            Pool snapshotPlaces) {
         this.gate = gate;
-        this.snapshots = new SnapshotStreams(node, answers);
+        this.snapshots = new SnapshotStreams(node, answers, snapshotPlaces);
         this.node = node;
         this.headers = headers;
-        this.reclaimer = reclaimer;
+        this.space = space;
         this.scans = scans;
     }
 
@@ -231,11 +233,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         Tenant tenant = Tenant.current();
         reply.guard(() -> {
             var _ =
-                    reclaimer
-                            .reclaim(
-                                    tenant.route(),
-                                    scans.of(tenant.keyspace()),
-                                    DEFRAGMENT_PATIENCE)
+                    space.reclaim(tenant, scans.of(tenant.keyspace()), DEFRAGMENT_PATIENCE)
                             .whenComplete((_, e) -> {
                                 if (e == null) {
                                     reply.ok(DefragmentResponse.getDefaultInstance());

@@ -84,7 +84,7 @@ final class SnapshotStream implements AnswerMemory.Holder {
     /// Sends everything and ends the call.
     void run() {
         try {
-            AnswerMemory.Claim claim = memory.claim(MEMORY_BYTES, this);
+            AnswerMemory.Claim claim = memory.of(keyspace).claim(MEMORY_BYTES, this);
             try {
                 await(claim::isHeld, node.store());
                 send(claim);

@@ -11,13 +11,15 @@ import io.lattice.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
-import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.raft.OnDemandThread;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -29,14 +31,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// While this node leads, raises the alarm NOSPACE of tenants that store more than their quota, and clears it for those whose
-/// policy is to recover by themselves.
+/// Measures what each tenant of a group stores on this node, and holds it to its quota.
 ///
-/// How much a tenant stores differs from replica to replica, so no replica may refuse a write by its own measure: the leader's
-/// becomes a command, and what that command sets is the same everywhere. A tenant can so go over its quota by what it writes
-/// in the time between two looks.
+/// The size differs from replica to replica, so no replica may refuse a write by its own measure
+/// while applying. The leader's measure becomes the alarm NOSPACE, which is the same everywhere. A
+/// tenant can disarm its alarm, so each node also refuses writes before the log while the tenant is
+/// *full* by its own measure ([SpaceGate]). A tenant can exceed its quota by what it writes between
+/// two polls.
 ///
-/// Started and stopped once. Looks run on one thread, reclaiming on another.
+/// A node reclaims the space of a tenant that is over its quota after each compaction, because only
+/// administrators may defragment. A follower does that before it trusts its own measure, unless the
+/// alarm confirms it: its disk may just hold more garbage than the leader's.
+///
+/// Started and stopped once. Polls run on one thread, reclaiming on another.
 public final class SpaceKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceKeeper.class);
     private static final long LOOK_MS = 200;
@@ -50,12 +57,15 @@ public final class SpaceKeeper implements AutoCloseable {
     /// Writes go on only when so much of the quota is in use, or they would soon be refused again.
     private static final double RECOVERED = 0.9;
 
+    /// The pause after a reclaim, as a multiple of its duration. A tenant can compact at any rate.
+    private static final int RECLAIM_PAUSE_FACTOR = 4;
+
     private final GroupHandle node;
     private final SpaceReclaimer reclaimer;
     private final LongSupplier memberId;
     private final Consumer<Throwable> died;
     private final Supplier<List<Tenant>> tenants;
-    private final Map<Integer, Space> spaces = new HashMap<>();
+    private final Map<Integer, Space> spaces = new ConcurrentHashMap<>();
     private final ScheduledExecutorService looks;
     private final ExecutorService reclaims = OnDemandThread.named("lattice-reclaim");
     private @Nullable ScheduledFuture<?> looking;
@@ -88,20 +98,19 @@ public final class SpaceKeeper implements AutoCloseable {
 
     private void look() {
         try {
-            if (node.view().isReadyLeader()) {
-                StateStore store = node.store();
-                for (Tenant tenant : tenants.get()) {
-                    if (tenant.quota().storedBytes() > 0) {
-                        Space space =
-                                spaces.computeIfAbsent(tenant.keyspace(), _ -> new Space(tenant));
-                        space.follow(tenant);
-                        look(store, space);
-                    }
+            StateStore store = node.store();
+            for (Tenant tenant : tenants.get()) {
+                if (tenant.quota().storedBytes() == 0) {
+                    spaces.remove(tenant.keyspace());
+                } else {
+                    Space space = spaces.computeIfAbsent(tenant.keyspace(), _ -> new Space(tenant));
+                    space.follow(tenant);
+                    poll(store, space);
                 }
             }
         } catch (StoreUnavailableException e) {
-            // A snapshot is being installed, so this node doesn't lead; or it stops.
-            LOG.debug("not looking at what tenants store", e);
+            // A snapshot is being installed, or the node stops.
+            LOG.debug("not measuring what tenants store", e);
         } catch (RuntimeException | Error e) {
             // The store closes under our feet when the node stops.
             if (!stopping) {
@@ -110,35 +119,98 @@ public final class SpaceKeeper implements AutoCloseable {
         }
     }
 
-    private void look(StateStore store, Space space) {
+    private void poll(StateStore store, Space space) {
+        Keyspace state = store.keyspaces().get(space.tenant.keyspace());
+        List<AlarmMember> alarms = alarms(state);
+        boolean leads = node.view().isReadyLeader();
+        boolean reclaimed = space.hasReclaimed(state);
+        boolean over;
+        synchronized (space) {
+            over = measure(store, space, state.revision());
+            space.verified &= over;
+            space.full =
+                    over
+                            && (space.full
+                                    || leads
+                                    || reclaimed
+                                    || space.verified
+                                    || !alarms.isEmpty());
+        }
+        boolean recovers =
+                leads
+                        && !alarms.isEmpty()
+                        && space.tenant.quota().spaceRecovery() == SpaceRecovery.AUTOMATIC;
+        if (!reclaimed && (over || recovers)) {
+            reclaimInBackground(space);
+        }
         if (space.proposing) {
             return;
         }
-        List<AlarmMember> alarms;
-        long revision;
-        long compactRevision;
-        try (ReadView view = store.view()) {
-            int keyspace = space.tenant.keyspace();
-            alarms =
-                    view.alarms(keyspace).stream()
-                            .filter(alarm -> alarm.getAlarm() == AlarmType.NOSPACE)
-                            .toList();
-            revision = view.revision(keyspace);
-            compactRevision = view.compactRevision(keyspace);
-        }
         if (!alarms.isEmpty()) {
-            space.measuredRevision = revision;
-            if (space.tenant.quota().spaceRecovery() == SpaceRecovery.AUTOMATIC) {
-                recover(store, space, alarms, compactRevision);
+            space.alarmRevision = state.revision();
+            if (recovers && reclaimed) {
+                clearIfRecovered(store, space, alarms);
             }
-        } else if (revision != space.measuredRevision && isOver(store, space)) {
+        } else if (!over) {
+            space.alarmRevision = Space.NONE;
+        } else if (leads
+                && (space.alarmRevision == Space.NONE
+                        || (reclaimed && space.alarmRevision != state.revision()))) {
             LOG.warn(
                     "tenant {} stores more than its {} bytes: its writes are refused",
                     space.tenant.name(),
                     space.tenant.quota().storedBytes());
-            propose(space, AlarmAction.ACTIVATE, memberId.getAsLong());
+            propose(space, AlarmAction.ACTIVATE, memberId.getAsLong(), () -> {});
+        }
+    }
+
+    private static List<AlarmMember> alarms(Keyspace state) {
+        return state.alarms().stream()
+                .filter(alarm -> alarm.getAlarm() == AlarmType.NOSPACE)
+                .toList();
+    }
+
+    /// Returns whether a tenant is over its quota. One that is below it is measured only after a
+    /// change; leases take space without changing the revision.
+    private boolean measure(StateStore store, Space space, long revision) {
+        int leases = store.leaseCount(space.tenant.keyspace());
+        if (space.over
+                || space.unsure
+                || revision != space.measuredRevision
+                || leases != space.measuredLeases) {
+            space.measuredRevision = revision;
+            space.measuredLeases = leases;
+            space.over = isOver(store, space);
+        }
+        return space.over;
+    }
+
+    /// Returns whether a tenant's writes have to be refused. Any thread.
+    boolean isFull(int keyspace) {
+        Space space = spaces.get(keyspace);
+        return space != null && space.full;
+    }
+
+    /// Raises the alarm for a refused write, as etcd does, unless space is about to come back. Any
+    /// thread.
+    ///
+    /// @param then runs afterwards, whatever became of the alarm
+    void raiseAlarm(int keyspace, Runnable then) {
+        Space space = spaces.get(keyspace);
+        if (space != null && lacksAlarm(space)) {
+            propose(space, AlarmAction.ACTIVATE, memberId.getAsLong(), then);
         } else {
-            space.measuredRevision = space.unsure ? -1 : revision;
+            then.run();
+        }
+    }
+
+    private boolean lacksAlarm(Space space) {
+        try {
+            Keyspace state = node.store().keyspaces().get(space.tenant.keyspace());
+            return space.hasReclaimed(state) && alarms(state).isEmpty();
+        } catch (StoreUnavailableException e) {
+            LOG.debug("a snapshot is being installed", e);
+            return false;
         }
     }
 
@@ -164,35 +236,47 @@ public final class SpaceKeeper implements AutoCloseable {
         return store.keyspaceBytes(keyspace, false) > quota;
     }
 
-    /// Reclaims once for each compaction, since nothing else gives space back.
-    private void recover(
-            StateStore store, Space space, List<AlarmMember> alarms, long compactRevision) {
-        if (space.reclaiming) {
-            return;
-        }
-        if (space.reclaimedRevision == compactRevision) {
-            clearIfRecovered(store, space, alarms);
-            return;
-        }
-        space.reclaiming = true;
-        var _ =
-                reclaimer
-                        .reclaim(space.tenant.route(), reclaims, UNBOUNDED)
-                        .thenAccept(whole -> {
+    /// Reclaims a tenant's space as [SpaceReclaimer#reclaim] does. When the future completes, writes
+    /// are accepted again if the tenant is below its quota. Any thread.
+    CompletableFuture<Void> reclaim(Tenant tenant, Executor executor, Duration patience) {
+        long compactRevision = node.store().keyspaces().get(tenant.keyspace()).compactRevision();
+        return reclaimer
+                .reclaim(tenant.route(), executor, patience)
+                .thenAccept(whole -> {
+                    Space space = spaces.get(tenant.keyspace());
+                    if (space != null) {
+                        synchronized (space) {
+                            space.full &=
+                                    node.store().keyspaceBytes(tenant.keyspace(), false)
+                                            > space.tenant.quota().storedBytes();
                             if (whole) {
+                                space.verified = true;
                                 space.reclaimedRevision = compactRevision;
                             }
-                        })
-                        .whenComplete((_, e) -> {
-                            space.reclaiming = false;
-                            if (e != null) {
-                                LOG.debug(
-                                        "the space of tenant {} could not be reclaimed, it"
-                                                + " is tried again",
-                                        space.tenant.name(),
-                                        e);
-                            }
-                        });
+                        }
+                    }
+                });
+    }
+
+    private void reclaimInBackground(Space space) {
+        long began = System.nanoTime();
+        if (space.reclaiming || began - space.nextReclaimNanos < 0) {
+            return;
+        }
+        CompletableFuture<Void> reclaimed = reclaim(space.tenant, reclaims, UNBOUNDED);
+        space.reclaiming = true;
+        var _ =
+                reclaimed.whenComplete((_, e) -> {
+                    long now = System.nanoTime();
+                    space.nextReclaimNanos = now + RECLAIM_PAUSE_FACTOR * (now - began);
+                    space.reclaiming = false;
+                    if (e != null) {
+                        LOG.debug(
+                                "the space of tenant {} could not be reclaimed, it is tried again",
+                                space.tenant.name(),
+                                e);
+                    }
+                });
     }
 
     private void clearIfRecovered(StateStore store, Space space, List<AlarmMember> alarms) {
@@ -202,11 +286,11 @@ public final class SpaceKeeper implements AutoCloseable {
         }
         LOG.info("tenant {} stores {} bytes: its writes go on", space.tenant.name(), stored);
         for (AlarmMember alarm : alarms) {
-            propose(space, AlarmAction.DEACTIVATE, alarm.getMemberID());
+            propose(space, AlarmAction.DEACTIVATE, alarm.getMemberID(), () -> {});
         }
     }
 
-    private void propose(Space space, AlarmAction action, long member) {
+    private void propose(Space space, AlarmAction action, long member, Runnable then) {
         space.proposing = true;
         node.proposer()
                 .propose(
@@ -224,15 +308,17 @@ public final class SpaceKeeper implements AutoCloseable {
                             public void done(Outcome outcome) {
                                 if (outcome instanceof Outcome.Applied applied) {
                                     // As in etcd: without room made, it comes back with a write.
-                                    space.measuredRevision = applied.revision();
+                                    space.alarmRevision = applied.revision();
                                 }
                                 space.proposing = false;
+                                then.run();
                             }
 
                             @Override
                             public void failed(ProposalFailure failure) {
                                 LOG.debug("an alarm was not set, it is tried again: {}", failure);
                                 space.proposing = false;
+                                then.run();
                             }
                         });
     }
@@ -248,14 +334,27 @@ public final class SpaceKeeper implements AutoCloseable {
         reclaims.shutdownNow();
     }
 
-    /// What is known of one tenant. The thread that looks owns what isn't volatile, but while something is proposed.
+    /// What is known of one tenant. The polling thread owns what is not volatile.
     private static final class Space {
         private static final long NONE = Long.MIN_VALUE;
 
         private volatile Tenant tenant;
         private long measuredRevision = NONE;
+        private int measuredLeases;
         private boolean unsure;
-        private volatile long reclaimedRevision = NONE;
+        private boolean over;
+
+        /// Written under the monitor.
+        private volatile boolean full;
+
+        /// Whether the tenant has stayed over its quota since a reclaim. Written under the monitor.
+        private volatile boolean verified;
+
+        /// The revision at which the alarm last stood, while the tenant has been over its quota.
+        private volatile long alarmRevision = NONE;
+
+        private volatile long reclaimedRevision;
+        private volatile long nextReclaimNanos = System.nanoTime();
         private volatile boolean reclaiming;
         private volatile boolean proposing;
 
@@ -263,11 +362,17 @@ public final class SpaceKeeper implements AutoCloseable {
             this.tenant = tenant;
         }
 
+        /// Returns whether the space that compactions have freed has left this disk.
+        boolean hasReclaimed(Keyspace state) {
+            return state.compactRevision() <= reclaimedRevision;
+        }
+
         /// Another quota makes what was measured worth another look.
         @SuppressWarnings("ReferenceEquality") // most often it is the same, which needs no look
         void follow(Tenant now) {
             if (now != tenant && !now.quota().equals(tenant.quota())) {
                 measuredRevision = NONE;
+                alarmRevision = NONE;
             }
             tenant = now;
         }

@@ -5,11 +5,13 @@ import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Authentication;
 import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.config.LatticeConfig.ControlPlaneMode;
+import io.lattice.gateway.config.Limit;
 import io.lattice.gateway.corruption.CorruptionCheck;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.kv.PacedReads;
@@ -21,6 +23,7 @@ import io.lattice.gateway.lock.WaitingCalls;
 import io.lattice.gateway.maintenance.AutoCompactor;
 import io.lattice.gateway.maintenance.ClusterService;
 import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.gateway.maintenance.SpaceGate;
 import io.lattice.gateway.maintenance.SpaceKeeper;
 import io.lattice.gateway.maintenance.SpaceReclaimer;
 import io.lattice.gateway.raft.GroupHandle;
@@ -38,7 +41,9 @@ import io.lattice.gateway.watch.WatchService;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +55,9 @@ final class HostedGroup {
     static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
 
     private static final int WATCHERS_PER_STREAM_MAX = 100_000;
+
+    /// How often idle streams are checked for clients that have lost access.
+    static final long ACCESS_POLL_MS = 500;
 
     private final Placement placement;
     private final GroupMember member;
@@ -69,6 +77,9 @@ final class HostedGroup {
     private final WaitingCalls waiting;
     private final WatchService watches;
     private final RequireLeader requireLeader;
+    private final Authentication authentication;
+    private final Future<?> accessPolls;
+    private final TenantPools tenantPools;
     private final List<ServerServiceDefinition> services;
     private final TenantRouter.Services methods;
 
@@ -77,6 +88,7 @@ final class HostedGroup {
     /// @param fairScans runs reads that may take long
     /// @param reads those whose clients take their time
     /// @param watchHistory reads the history for watchers that are behind
+    /// @param fairHistory shares those threads among the tenants
     /// @param passwords hashes them
     /// @param looks for what groups do by themselves, now and then
     /// @param fatal ends the process
@@ -84,9 +96,11 @@ final class HostedGroup {
             LatticeConfig config,
             ManifestSource manifests,
             LiveTenants tenants,
+            TenantPools pools,
             FairExecutor fairScans,
             PacedReads reads,
             ScheduledExecutorService watchHistory,
+            FairExecutor fairHistory,
             Passwords passwords,
             ScheduledExecutorService looks,
             BiConsumer<String, Throwable> fatal) {
@@ -109,6 +123,9 @@ final class HostedGroup {
         this.standalone = config.controlPlane().mode() == ControlPlaneMode.STANDALONE;
         String name = placement.group();
         RequestLimits limits = node.limits(name);
+        this.tenantPools = node.pools();
+        Pools pools = tenantPools.pools();
+        tenantPools.add(name, raft);
         Headers headers =
                 new Headers(
                         RaftMapping.clusterId(config, placement),
@@ -125,11 +142,11 @@ final class HostedGroup {
                         raft,
                         node.looks(),
                         e -> node.fatal().accept("the ticker of the leases failed", e));
-        SpaceReclaimer reclaimer = new SpaceReclaimer(raft);
+
         this.spaceKeeper =
                 new SpaceKeeper(
                         raft,
-                        reclaimer,
+                        new SpaceReclaimer(raft),
                         () -> node.tenants().get().of(name),
                         headers::memberId,
                         node.looks(),
@@ -163,21 +180,30 @@ final class HostedGroup {
                         limits,
                         node.fairScans(),
                         gate,
-                        node.reads().memory().bytesMax());
+                        node.reads().memory().bytesMax(),
+                        pools);
         KvService keys = new KvService(raft, headers, limits, node.fairScans(), node.reads(), gate);
-        this.waiting = new WaitingCalls(raft, headers, keys, leases);
+        this.waiting = new WaitingCalls(raft, headers, keys, leases, pools.of(Limit.WAITERS));
         this.watches =
                 new WatchService(
                         raft,
                         headers,
                         gate,
                         keyspace -> watchLimits(node, keyspace),
-                        node.watchHistory(),
-                        node.reads().memory());
+                        node.fairHistory(),
+                        node.reads().memory(),
+                        pools.of(Limit.WATCHERS));
         this.requireLeader = new RequireLeader(this::hasLeader);
         requireLeader.start(node.watchHistory(), config.raft().electionTimeoutMax());
-        Authentication authentication =
-                new Authentication(raft, headers, gate, limits, config, node.passwords());
+        this.authentication =
+                new Authentication(raft, headers, gate, limits, config, node.passwords(), pools);
+        this.accessPolls =
+                node.looks()
+                        .scheduleWithFixedDelay(
+                                authentication::endDenied,
+                                ACCESS_POLL_MS,
+                                ACCESS_POLL_MS,
+                                TimeUnit.MILLISECONDS);
         List<ServerServiceDefinition> aboutData =
                 List.of(
                         keys.bindService(),
@@ -190,10 +216,11 @@ final class HostedGroup {
                         new MaintenanceService(
                                         raft,
                                         headers,
-                                        reclaimer,
+                                        spaceKeeper,
                                         node.fairScans(),
                                         gate,
-                                        node.reads().memory())
+                                        node.reads().memory(),
+                                        pools.of(Limit.SNAPSHOTS))
                                 .bindService(),
                         new ClusterService(
                                         raft,
@@ -211,7 +238,9 @@ final class HostedGroup {
                                 aboutData.stream()
                                         .map(service ->
                                                 ServerInterceptors.intercept(
-                                                        service, corruptMember)),
+                                                        service,
+                                                        new SpaceGate(spaceKeeper),
+                                                        corruptMember)),
                                 aboutCluster.stream())
                         .toList();
         this.methods =
@@ -325,6 +354,9 @@ final class HostedGroup {
     void stop() {
         readiness.close();
         requireLeader.stop();
+        accessPolls.cancel(false);
+        authentication.stop();
+        tenantPools.remove(name(), raft);
         leaseTicker.close();
         spaceKeeper.close();
         autoCompactor.close();

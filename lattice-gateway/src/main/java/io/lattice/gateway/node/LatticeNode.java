@@ -9,10 +9,13 @@ import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.config.HostPort;
 import io.lattice.gateway.config.LatticeConfig;
+import io.lattice.gateway.config.Limit;
 import io.lattice.gateway.connections.OpenFiles;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
@@ -33,6 +36,7 @@ import io.lattice.gateway.raft.RaftHost;
 import io.lattice.gateway.raft.RaftMetrics;
 import io.lattice.gateway.raft.log.DirectoryException;
 import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.CallLimits;
 import io.lattice.gateway.rpc.CheckedRequests;
 import io.lattice.gateway.rpc.TenantRouter;
 import io.lattice.gateway.security.ClientName;
@@ -47,6 +51,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -96,6 +101,8 @@ public final class LatticeNode {
     private final ExecutorService scans;
     private final ScheduledExecutorService watchHistory;
     private final ScheduledExecutorService looks;
+    private final LiveTenants tenants;
+    private final Pools pools;
     private final PacedReads reads;
     private final Passwords passwords;
     private final HealthStatusManager health = new HealthStatusManager();
@@ -110,7 +117,7 @@ public final class LatticeNode {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private volatile boolean removed;
 
-    private LatticeNode(LatticeConfig config, AnswerMemory answers)
+    private LatticeNode(LatticeConfig config, Function<Pool, AnswerMemory> answers)
             throws IOException, InterruptedException {
         this.config = config;
         int scanThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -135,9 +142,11 @@ public final class LatticeNode {
                 Executors.newScheduledThreadPool(
                         LOOK_THREADS,
                         Thread.ofPlatform().name("lattice-looks-", 0).daemon().factory());
-        this.reads = new PacedReads(answers, looks);
-        this.passwords = new Passwords(config.auth().bcryptCost());
-        LiveTenants tenants = new LiveTenants(manifests.source(), config.tenants().defaultTenant());
+        this.pools = new Pools(config.limits().capacity());
+        this.reads = new PacedReads(answers.apply(pools.of(Limit.RESPONSE_BYTES)), looks);
+        this.passwords = new Passwords(config.auth().bcryptCost(), pools.of(Limit.PASSWORD_HASHES));
+        this.tenants = new LiveTenants(manifests.source(), config.tenants().defaultTenant());
+        TenantPools tenantPools = new TenantPools(pools, tenants);
         this.raft =
                 RaftHost.start(
                         RaftMapping.settings(config, placements, peerTls),
@@ -155,9 +164,16 @@ public final class LatticeNode {
                                 config,
                                 manifests.source(),
                                 tenants,
-                                fairScans(manifest, scanThreads),
+                                tenantPools,
+                                fair(manifest, scans, scanThreads, SCANS_WAITING_MAX),
                                 reads,
                                 watchHistory,
+                                // The limit on streams bounds the passes that wait.
+                                fair(
+                                        manifest,
+                                        watchHistory,
+                                        WATCH_HISTORY_THREADS,
+                                        Integer.MAX_VALUE),
                                 passwords,
                                 looks,
                                 LatticeNode::fatal),
@@ -184,10 +200,12 @@ public final class LatticeNode {
         List<ServerServiceDefinition> services = services();
         manifests.follow(changed -> {
             tenants.refresh();
+            tenantPools.divide();
             groups.follow(changed);
         });
         groups.lookAtMembers();
         tenants.refresh();
+        tenantPools.divide();
         groups.follow(manifests.source().current());
         this.clientPort =
                 openClientPort(
@@ -247,11 +265,11 @@ public final class LatticeNode {
     ///
     /// @throws IOException if a directory, a port or a file of the configuration can't be used
     public static LatticeNode start(LatticeConfig config) throws IOException, InterruptedException {
-        return start(config, AnswerMemory.ofHeap());
+        return start(config, AnswerMemory::new);
     }
 
-    /// The same with other bounds for answers that clients take slowly.
-    static LatticeNode start(LatticeConfig config, AnswerMemory answers)
+    /// The same with other time limits for clients that read slowly.
+    static LatticeNode start(LatticeConfig config, Function<Pool, AnswerMemory> answers)
             throws IOException, InterruptedException {
         try {
             LatticeNode node = new LatticeNode(named(config), answers);
@@ -280,12 +298,11 @@ public final class LatticeNode {
 
     /// With several tenants, one thread is left to the others whatever one of them does. With a control plane there may be
     /// several at any time.
-    private FairExecutor fairScans(Manifest manifest, int scanThreads) {
+    private FairExecutor fair(Manifest manifest, Executor threads, int count, int waitingMax) {
         boolean alone =
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE
                         && manifest.tenants().size() == 1;
-        int laneThreads = alone ? scanThreads : scanThreads - 1;
-        return new FairExecutor(scans, scanThreads, laneThreads, SCANS_WAITING_MAX);
+        return new FairExecutor(threads, count, alone ? count : count - 1, waitingMax);
     }
 
     private Telemetry telemetry(HealthEndpoints endpoints, @Nullable PortTls clientTls)
@@ -337,6 +354,13 @@ public final class LatticeNode {
                         config.limits().requestBytes() + HostedGroup.MESSAGE_OVERHEAD_BYTES);
         health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.SERVING);
         AuditLog audit = auditLog(admission);
+        CallLimits limits = new CallLimits(admission, tenants, pools, reads.memory());
+        var _ =
+                looks.scheduleWithFixedDelay(
+                        limits::endDenied,
+                        HostedGroup.ACCESS_POLL_MS,
+                        HostedGroup.ACCESS_POLL_MS,
+                        TimeUnit.MILLISECONDS);
         int connections = connectionsMax();
         return ClientPort.start(
                 new ClientPort.Listeners(
@@ -353,7 +377,7 @@ public final class LatticeNode {
                                 ? "the limit of open files"
                                 : "max_connections"),
                 services.stream().map(checks::check).toList(),
-                audit == null ? List.of(admission) : List.of(audit, admission),
+                audit == null ? List.of(admission, limits) : List.of(audit, admission, limits),
                 audit == null
                         ? List.of(admission, new ClientName())
                         : List.of(audit, admission, new ClientName()),

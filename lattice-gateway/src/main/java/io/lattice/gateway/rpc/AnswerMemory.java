@@ -1,87 +1,167 @@
 package io.lattice.gateway.rpc;
 
+import io.grpc.Status;
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Share;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// What answers take that their clients haven't taken yet, over all connections of a node. Whoever makes a large one claims
-/// memory before, and waits in the order of coming if there is none. Clients that take nothing are cut off, sooner if others wait.
+/// The memory of responses that clients have not read yet, over all connections of a node. Each
+/// tenant has an [Account] with its share. The maker of a large response claims memory first, and
+/// waits behind the tenant's earlier claims if there is none. The limits on calls and streams bound
+/// the claims that wait. Clients that read nothing are cut off, sooner if their memory is needed.
 ///
-/// Thread-safe. Holders are told without a lock, on threads that have other things to do.
+/// Thread-safe. Holders are notified without a lock, on threads that have other things to do.
 public final class AnswerMemory {
-    private static final long BYTES_LEAST = 8 << 20;
-
-    /// Claims that may wait.
-    private static final int WAITING_MAX = 10_000;
-
-    private final long bytesMax;
+    private final Pool pool;
     private final Duration patience;
     private final Duration patienceWhenShort;
+    private final Map<Integer, Account> accounts = new ConcurrentHashMap<>();
+    private volatile boolean anyWaiting;
 
     // Guarded by this.
-    private final ArrayDeque<Claim> waiting = new ArrayDeque<>();
+    private final Set<Account> withWaiting = new LinkedHashSet<>();
     private final Set<Claim> held = new HashSet<>();
-    private long taken;
     private boolean granting;
 
-    /// Who claims memory.
+    /// The owner of a claim.
     public interface Holder {
-        /// The memory is there. Not called for what is there at once.
+        /// Called when the memory is there, perhaps before the claim is returned.
         default void granted() {}
 
-        /// The client has taken nothing for too long: the memory is to be released soon.
+        /// Called when the client has read nothing for too long. The memory must be released soon.
         void overdue();
     }
 
-    /// @param bytesMax for all claims together
-    /// @param patience how long a client may take nothing
-    /// @param patienceWhenShort the same while others wait for memory
-    public AnswerMemory(long bytesMax, Duration patience, Duration patienceWhenShort) {
-        this.bytesMax = bytesMax;
+    /// @param patience how long a client may read nothing
+    /// @param patienceWhenShort the same while its memory is needed
+    public AnswerMemory(Pool pool, Duration patience, Duration patienceWhenShort) {
+        this.pool = pool;
         this.patience = patience;
         this.patienceWhenShort = patienceWhenShort;
     }
 
-    /// An eighth of the heap, at least 8 MiB; five minutes, and ten seconds.
-    public static AnswerMemory ofHeap() {
-        return new AnswerMemory(
-                Math.max(BYTES_LEAST, Runtime.getRuntime().maxMemory() / 8),
-                Duration.ofMinutes(5),
-                Duration.ofSeconds(10));
+    /// Gives clients five minutes, and ten seconds while their memory is needed.
+    public AnswerMemory(Pool pool) {
+        this(pool, Duration.ofMinutes(5), Duration.ofSeconds(10));
+    }
+
+    /// Returns the limit for all tenants together.
+    public long bytesMax() {
+        return pool.bound().value();
+    }
+
+    /// Returns the account of the tenant with this keyspace.
+    public Account of(int keyspace) {
+        Account account = accounts.get(keyspace);
+        return account != null
+                ? account
+                : accounts.computeIfAbsent(keyspace, _ -> new Account(pool.of(keyspace)));
+    }
+
+    /// One tenant's part of the memory.
+    public final class Account {
+        private final Share share;
+
+        /// Guarded by the memory's monitor.
+        private final Set<Claim> waiting = new LinkedHashSet<>();
+
+        private Account(Share share) {
+            this.share = share;
+        }
+
+        /// Claims memory, and waits for it if need be. A claim of more than the share gets all of it.
+        public Claim claim(long bytes, Holder holder) {
+            return enqueue(new Claim(this, bytes, holder, false));
+        }
+
+        /// As [#claim], but the client may take its time while the memory is not needed.
+        public Claim claimForStream(long bytes, Holder holder) {
+            return enqueue(new Claim(this, bytes, holder, true));
+        }
+
+        private Claim enqueue(Claim claim) {
+            synchronized (AnswerMemory.this) {
+                waiting.add(claim);
+                withWaiting.add(this);
+                anyWaiting = true;
+            }
+            grant();
+            return claim;
+        }
+
+        /// Claims memory for what the client is sent next, ahead of the claims that wait. Returns
+        /// null if there is not enough.
+        public @Nullable Claim tryClaim(long bytes, Holder holder) {
+            return share.tryTake(bytes) ? hold(new Claim(this, bytes, holder, false)) : null;
+        }
+
+        /// Counts a response that could not wait. The client may take its time while the memory is
+        /// not needed.
+        public Claim note(long bytes, Holder holder) {
+            share.add(bytes);
+            return hold(new Claim(this, bytes, holder, true));
+        }
+
+        /// Counts bytes without a claim, or releases them if the number is negative.
+        void count(long bytes) {
+            share.add(bytes);
+            if (bytes < 0 && anyWaiting) {
+                grant();
+            }
+        }
+
+        /// Returns whether responses that could not wait have taken the tenant beyond a multiple of
+        /// its share.
+        public boolean exceeds(double factor) {
+            return share.used() > factor * share.max();
+        }
+
+        Status refusal(long bytes) {
+            return share.refusal(bytes);
+        }
+
+        /// The caller holds the memory's monitor.
+        private boolean isNeeded() {
+            return !waiting.isEmpty() || exceeds(1) || (anyWaiting && share.isBorrowing());
+        }
     }
 
     /// A part of the memory, or a place in the queue for it.
     public final class Claim {
-        private final long bytes;
+        private final Account account;
         private final Holder holder;
 
-        /// The client has all the time while nobody needs the memory.
+        /// Whether the client has no time limit while the memory is not needed.
         private final boolean lasting;
 
         // Guarded by the memory's monitor.
-        private boolean over;
+        private long bytes;
         private boolean awaits;
         private long sinceNanos;
 
-        private Claim(long bytes, Holder holder, boolean lasting) {
+        private Claim(Account account, long bytes, Holder holder, boolean lasting) {
+            this.account = account;
             this.bytes = bytes;
             this.holder = holder;
             this.lasting = lasting;
         }
 
-        /// Whether the memory is there.
+        /// Returns whether the memory is there.
         public boolean isHeld() {
             synchronized (AnswerMemory.this) {
                 return held.contains(this);
             }
         }
 
-        /// The client has taken something, and is to take what it was given since. Time runs from now on.
+        /// Starts the time that the client has to read what it was sent.
         public void awaitClient() {
             synchronized (AnswerMemory.this) {
                 awaits = true;
@@ -89,96 +169,65 @@ public final class AnswerMemory {
             }
         }
 
-        /// It isn't the client that is waited for.
+        /// Stops the client's time while the node works.
         public void work() {
             synchronized (AnswerMemory.this) {
                 awaits = false;
             }
         }
 
-        /// Gives the memory or the place back; once is enough.
+        /// Corrects a held claim once the real size is known.
+        public void resize(long realBytes) {
+            long change;
+            synchronized (AnswerMemory.this) {
+                change = held.contains(this) ? realBytes - bytes : 0;
+                bytes += change;
+            }
+            account.count(change);
+        }
+
+        /// Gives the memory or the place back. Further calls do nothing.
         public void release() {
             synchronized (AnswerMemory.this) {
-                if (over) {
-                    return;
-                }
-                over = true;
                 if (held.remove(this)) {
-                    taken -= bytes;
-                } else {
-                    waiting.remove(this);
+                    account.share.release(bytes);
+                } else if (account.waiting.remove(this) && account.waiting.isEmpty()) {
+                    withWaiting.remove(account);
                 }
             }
-            grant();
-        }
-    }
-
-    /// For all claims together.
-    public long bytesMax() {
-        return bytesMax;
-    }
-
-    /// Claims memory, and waits for it if need be. A claim of more than there is gets all.
-    ///
-    /// @throws RejectedExecutionException if too many wait
-    public Claim claim(long bytes, Holder holder) {
-        return claim(bytes, holder, false);
-    }
-
-    /// As [#claim], but the client may take its time while there is memory for others.
-    public Claim claimForStream(long bytes, Holder holder) {
-        return claim(bytes, holder, true);
-    }
-
-    private Claim claim(long bytes, Holder holder, boolean lasting) {
-        Claim claim = new Claim(Math.min(bytes, bytesMax), holder, lasting);
-        synchronized (this) {
-            if (waiting.size() >= WAITING_MAX) {
-                throw new RejectedExecutionException("too many answers wait for memory");
+            if (anyWaiting) {
+                grant();
             }
-            waiting.add(claim);
-        }
-        grant();
-        return claim;
-    }
-
-    /// Claims memory for what the client is given next; null if there isn't enough. What takes little may overtake those who wait.
-    public @Nullable Claim tryClaim(long bytes, Holder holder) {
-        synchronized (this) {
-            return taken + bytes > bytesMax ? null : take(new Claim(bytes, holder, false));
         }
     }
 
-    /// Notes what a client was given that couldn't wait. The client may take its time while there is memory for others.
-    public synchronized Claim note(long bytes, Holder holder) {
-        return take(new Claim(bytes, holder, true));
-    }
-
-    private Claim take(Claim claim) {
-        taken += claim.bytes;
+    private synchronized Claim hold(Claim claim) {
         held.add(claim);
         claim.awaitClient();
         return claim;
     }
 
-    /// Tells those whose clients are overdue. To be called now and then.
+    /// Notifies the holders whose clients are overdue. Must be called periodically.
     public void look() {
         List<Claim> overdue = new ArrayList<>();
         synchronized (this) {
-            boolean isShort = !waiting.isEmpty() || taken > bytesMax;
-            long pauseNanos = (isShort ? patienceWhenShort : patience).toNanos();
             long now = System.nanoTime();
             for (Claim claim : held) {
-                boolean limited = claim.awaits && (isShort || !claim.lasting);
-                if (limited && now - claim.sinceNanos > pauseNanos) {
+                boolean needed = claim.account.isNeeded();
+                long pauseNanos = (needed ? patienceWhenShort : patience).toNanos();
+                if (claim.awaits
+                        && (needed || !claim.lasting)
+                        && now - claim.sinceNanos > pauseNanos) {
                     overdue.add(claim);
                 }
             }
         }
         overdue.forEach(claim -> claim.holder.overdue());
+        // The shares may have grown, or a claim may have lost a race for the last bytes.
+        grant();
     }
 
-    /// One thread at a time: who is told may give memory back at once, which must not deepen the stack.
+    /// Runs on one thread at a time: a holder may release at once, which must not deepen the stack.
     private void grant() {
         synchronized (this) {
             if (granting) {
@@ -191,15 +240,33 @@ public final class AnswerMemory {
         }
     }
 
+    /// Serves the tenants in turn.
     private synchronized @Nullable Claim takeNext() {
-        Claim next = waiting.peek();
-        if (next == null || taken + next.bytes > bytesMax) {
+        Claim next = firstThatFits();
+        if (next == null) {
+            anyWaiting = !withWaiting.isEmpty();
             granting = false;
             return null;
         }
-        waiting.remove();
-        taken += next.bytes;
+        Account account = next.account;
+        account.waiting.remove(next);
+        withWaiting.remove(account);
+        if (!account.waiting.isEmpty()) {
+            withWaiting.add(account);
+        }
         held.add(next);
         return next;
+    }
+
+    /// Takes the bytes of the returned claim from its share.
+    private @Nullable Claim firstThatFits() {
+        for (Account account : withWaiting) {
+            Claim first = account.waiting.iterator().next();
+            first.bytes = Math.min(first.bytes, account.share.max());
+            if (account.share.tryTake(first.bytes)) {
+                return first;
+            }
+        }
+        return null;
     }
 }

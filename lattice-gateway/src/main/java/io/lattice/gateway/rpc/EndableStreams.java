@@ -6,13 +6,16 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Tenant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Streams that may be ended from outside of their services. Thread-safe: calls are opened and told on event loops, answered by
 /// whatever thread their service answers on, and ended by a timer.
-final class EndableStreams {
+public final class EndableStreams {
     /// With the keyspaces that they belong to.
     private final Map<EndableCall<?, ?>, Integer> open = new ConcurrentHashMap<>();
 
@@ -25,9 +28,34 @@ final class EndableStreams {
         if (type.clientSendsOneMessage() && type.serverSendsOneMessage()) {
             return next.startCall(call, headers);
         }
-        EndableCall<Q, A> stream = new EndableCall<>(call, open);
+        return open(new EndableCall<>(call, open, () -> null), headers, next, keyspace);
+    }
+
+    /// Starts a call that ends as soon as its client loses access. That is checked before each
+    /// message in either direction, and by [#endDenied].
+    ///
+    /// @param denial returns the status to end the call with, or null; must be quick and thread-safe
+    public <Q, A> ServerCall.Listener<Q> guard(
+            ServerCall<Q, A> call,
+            Metadata headers,
+            ServerCallHandler<Q, A> next,
+            Supplier<@Nullable Status> denial) {
+        return open(
+                new EndableCall<>(call, open, denial), headers, next, Tenant.current().keyspace());
+    }
+
+    private <Q, A> ServerCall.Listener<Q> open(
+            EndableCall<Q, A> stream,
+            Metadata headers,
+            ServerCallHandler<Q, A> next,
+            int keyspace) {
         open.put(stream, keyspace);
         return new Listener<>(next.startCall(stream, headers), stream);
+    }
+
+    /// Ends the guarded calls that have lost access while they were idle.
+    public void endDenied() {
+        open.keySet().forEach(EndableCall::endIfDenied);
     }
 
     /// Ends the streams of some keyspaces.
@@ -43,6 +71,7 @@ final class EndableStreams {
     /// answers until it knows is dropped.
     private static final class EndableCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final Map<EndableCall<?, ?>, Integer> open;
+        private final Supplier<@Nullable Status> denial;
 
         /// Guarded by this: a gRPC call isn't thread-safe, and the timer isn't the thread of the service.
         private boolean closed;
@@ -50,9 +79,20 @@ final class EndableStreams {
         /// Written under this.
         private volatile boolean ended;
 
-        EndableCall(ServerCall<Q, A> call, Map<EndableCall<?, ?>, Integer> open) {
+        EndableCall(
+                ServerCall<Q, A> call,
+                Map<EndableCall<?, ?>, Integer> open,
+                Supplier<@Nullable Status> denial) {
             super(call);
             this.open = open;
+            this.denial = denial;
+        }
+
+        void endIfDenied() {
+            Status status = denial.get();
+            if (status != null) {
+                end(status);
+            }
         }
 
         void end(Status status) {
@@ -82,6 +122,7 @@ final class EndableStreams {
 
         @Override
         public synchronized void sendMessage(A message) {
+            endIfDenied();
             if (!closed) {
                 super.sendMessage(message);
             }
@@ -112,6 +153,7 @@ final class EndableStreams {
 
         @Override
         public void onMessage(Q message) {
+            stream.endIfDenied();
             if (!stream.ended()) {
                 super.onMessage(message);
             }
@@ -119,6 +161,7 @@ final class EndableStreams {
 
         @Override
         public void onHalfClose() {
+            stream.endIfDenied();
             if (!stream.ended()) {
                 super.onHalfClose();
             }

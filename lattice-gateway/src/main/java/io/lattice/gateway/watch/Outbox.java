@@ -118,7 +118,7 @@ final class Outbox {
                     frames.add(frame);
                 }
             } while (packs && bytes < PACK_BYTES_MAX && !isIdle());
-            untaken.sent();
+            untaken.sent(!batches.isEmpty() || !fragments.isEmpty());
             return true;
         } finally {
             lastBytes = bytes;

@@ -42,6 +42,10 @@ final class PartReader {
         return revision != null;
     }
 
+    boolean isReading() {
+        return reading;
+    }
+
     /// Has the next part read, unless one is being read.
     void readNext() {
         LongRevision current = revision;

@@ -1,27 +1,33 @@
 package io.lattice.gateway.watch;
 
-import io.grpc.Status;
 import io.lattice.gateway.rpc.AnswerMemory;
-import java.util.concurrent.RejectedExecutionException;
+import io.lattice.statemachine.watch.EventBatch;
+import io.lattice.statemachine.watch.WatchEvent;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a stream's client was sent and hasn't taken, as [AnswerMemory] counts it. A large message waits for its memory before it is
-/// sent, since one change may go to any number of streams; small ones are counted when they have been. Belongs to the stream's
-/// thread.
+/// What a stream has loaded or sent and its client has not read, as [AnswerMemory] counts it. Large
+/// events wait for their memory before they are loaded, since a tenant may have any number of
+/// streams with different ones. Small messages are counted after they are sent. Belongs to the
+/// stream's thread.
 final class UntakenMemory {
     private static final int LARGE_BYTES = 64 << 10;
 
-    private final AnswerMemory memory;
+    /// The multiple of its share from which a tenant's small messages wait for memory too.
+    private static final double CROWDED_FACTOR = 1.5;
+
+    private final AnswerMemory.Account memory;
     private final AnswerMemory.Holder holder;
 
-    /// For what comes next, if that is large.
+    /// For the events that are loaded or sent next.
     private AnswerMemory.@Nullable Claim next;
 
     private AnswerMemory.@Nullable Claim untaken;
 
-    /// @param resume sends on, when there is memory for what comes next
-    /// @param drop ends the stream: its client takes nothing, and others need the memory
-    UntakenMemory(AnswerMemory memory, StreamThread thread, Runnable resume, Runnable drop) {
+    /// @param resume continues the stream when there is memory for what comes next
+    /// @param drop ends the stream: its client reads nothing, and the memory is needed
+    UntakenMemory(
+            AnswerMemory.Account memory, StreamThread thread, Runnable resume, Runnable drop) {
         this.memory = memory;
         this.holder =
                 new AnswerMemory.Holder() {
@@ -37,62 +43,80 @@ final class UntakenMemory {
                 };
     }
 
-    /// Whether a message may be sent. If not, the stream hears when it may.
+    /// Returns whether so many bytes may be loaded or sent. If not, the stream is resumed later.
     boolean hasRoomFor(long bytes) {
-        if (bytes <= LARGE_BYTES) {
+        if (bytes == 0 || (bytes <= LARGE_BYTES && !memory.exceeds(CROWDED_FACTOR))) {
             return true;
         }
         if (next == null) {
-            try {
-                next = memory.claimForStream(bytes, holder);
-            } catch (RejectedExecutionException e) {
-                // Clients go on with another node.
-                throw Status.UNAVAILABLE
-                        .withDescription("lattice: " + e.getMessage())
-                        .asRuntimeException();
-            }
+            next = memory.claimForStream(bytes, holder);
         }
         return next.isHeld();
     }
 
-    /// A message was sent.
-    void sent() {
-        if (next != null && next.isHeld()) {
-            if (untaken != null) {
-                untaken.release();
+    /// Corrects the claim for events that were loaded before their size was known.
+    void loaded(List<EventBatch> batches, long claimedBytes) {
+        long bytes = 0;
+        // Watchers share events, so the sum may be far too large.
+        for (int i = 0; i < batches.size() && bytes < claimedBytes; i++) {
+            for (WatchEvent event : batches.get(i).events()) {
+                bytes += event.heldBytes();
             }
-            untaken = next;
-            untaken.awaitClient();
-            next = null;
+        }
+        if (next != null) {
+            next.resize(Math.min(bytes, claimedBytes));
         }
     }
 
-    /// What there is to be sent has been, or the client has no room for more.
+    /// Notes that a message was sent.
     ///
-    /// @param taken whether the client has room
-    /// @param bytesMax what it can have been sent and not taken
-    void update(boolean taken, int bytesMax) {
-        if (!taken) {
-            if (untaken == null) {
-                untaken = memory.note(bytesMax, holder);
+    /// @param more whether loaded events are left, which keep the claim
+    void sent(boolean more) {
+        if (next != null && next.isHeld()) {
+            next.awaitClient();
+            if (!more) {
+                releaseUntaken();
+                untaken = next;
+                next = null;
             }
-        } else if (untaken != null) {
-            untaken.release();
-            untaken = null;
         }
     }
 
-    /// Whether the client has room for nothing.
+    /// Notes that everything was sent, or that the stream cannot send more now.
+    ///
+    /// @param writable whether the client can take more
+    /// @param loaded whether events are loaded, or are being loaded
+    /// @param bytesMax what the client can have been sent and not read
+    void update(boolean writable, boolean loaded, int bytesMax) {
+        if (next != null && !loaded && next.isHeld()) {
+            releaseNext();
+        }
+        if (writable) {
+            releaseUntaken();
+        } else if (untaken == null) {
+            untaken = memory.note(bytesMax, holder);
+        }
+    }
+
+    /// Returns whether the client can take nothing more.
     boolean isHeld() {
         return untaken != null;
     }
 
-    /// The stream is over.
+    /// Releases everything when the stream is over.
     void release() {
+        releaseNext();
+        releaseUntaken();
+    }
+
+    private void releaseNext() {
         if (next != null) {
             next.release();
             next = null;
         }
+    }
+
+    private void releaseUntaken() {
         if (untaken != null) {
             untaken.release();
             untaken = null;

@@ -7,11 +7,14 @@ final class Watch {
     private final Watcher watcher;
     private final boolean fragments;
     private final boolean notifies;
+    private final int places;
     private boolean due = true;
 
     /// @param fragments whether responses may be split
     /// @param notifies whether the client wants to hear of it when nothing happens
-    Watch(Watcher watcher, boolean fragments, boolean notifies) {
+    /// @param places how many of the tenant's watchers it counts as
+    Watch(Watcher watcher, boolean fragments, boolean notifies, int places) {
+        this.places = places;
         this.watcher = watcher;
         this.fragments = fragments;
         this.notifies = notifies;
@@ -19,6 +22,10 @@ final class Watch {
 
     Watcher watcher() {
         return watcher;
+    }
+
+    int places() {
+        return places;
     }
 
     boolean wantsFragments() {

@@ -1,6 +1,7 @@
 package io.lattice.gateway.watch;
 
 import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.statemachine.mvcc.ReadView;
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
 /// @param fence tells when everything acknowledged so far is applied here
 /// @param history runs what reads from the disk
 /// @param memory for what clients don't take
+/// @param watchers the tenant's watchers on this node
 /// @param limits bounds and times
 public record WatchContext(
         WatchHub hub,
@@ -29,7 +31,8 @@ public record WatchContext(
         LongFunction<ResponseHeader> header,
         Fence fence,
         Executor history,
-        AnswerMemory memory,
+        AnswerMemory.Account memory,
+        Share watchers,
         Limits limits) {
     /// Waits until everything that was acknowledged before the call is applied here. Runs one of the two, on any thread.
     @FunctionalInterface

@@ -1,10 +1,12 @@
 package io.lattice.gateway.watch;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.etcdserverpb.WatchCancelRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest.FilterType;
+import io.lattice.proto.etcdserverpb.WatchProgressRequest;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.statemachine.mvcc.KeyRange;
@@ -17,6 +19,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,9 @@ final class WatchRequests {
 
     /// Answers that may wait for the client.
     private static final int ANSWERS_MAX = 128;
+
+    /// A watcher keeps its keys, so it counts once more for so many bytes of its request.
+    private static final int BYTES_PER_PLACE = 128;
 
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
 
@@ -61,6 +67,12 @@ final class WatchRequests {
     private static final class Waiting {
         private final WatchRequest request;
         private boolean ready;
+
+        /// What a new watch holds of the tenant's watchers until it is served.
+        private int places;
+
+        /// Why a new watch got no place.
+        private @Nullable Status refusal;
 
         /// Of a new watch that is ready: its first change comes after this entry of the log, unless it has a start revision.
         private long begin;
@@ -104,9 +116,9 @@ final class WatchRequests {
     }
 
     void add(WatchRequest request) {
-        Waiting added = new Waiting(request);
+        Waiting added = admit(request);
         waiting.add(added);
-        if (request.hasCreateRequest() && request.getCreateRequest().getStartRevision() >= 0) {
+        if (added.places > 0 && request.getCreateRequest().getStartRevision() >= 0) {
             awaitFence(added, request.getCreateRequest().getStartRevision() == 0);
         } else {
             added.ready = true;
@@ -114,6 +126,28 @@ final class WatchRequests {
         serve();
         paused = true;
         resume();
+    }
+
+    /// Keeps only as much of a request as its places account for: unknown fields may be large.
+    private Waiting admit(WatchRequest request) {
+        if (!request.hasCreateRequest()) {
+            WatchRequest.Builder known = WatchRequest.newBuilder();
+            if (request.hasCancelRequest()) {
+                known.getCancelRequestBuilder().setWatchId(request.getCancelRequest().getWatchId());
+            } else if (request.hasProgressRequest()) {
+                known.setProgressRequest(WatchProgressRequest.getDefaultInstance());
+            }
+            return new Waiting(known.build());
+        }
+        int places = 1 + request.getSerializedSize() / BYTES_PER_PLACE;
+        if (context.watchers().tryTake(places)) {
+            Waiting admitted = new Waiting(request);
+            admitted.places = places;
+            return admitted;
+        }
+        Waiting refused = new Waiting(WatchRequest.getDefaultInstance());
+        refused.refusal = context.watchers().refusal(places);
+        return refused;
     }
 
     /// Reads on if there is room again.
@@ -146,9 +180,19 @@ final class WatchRequests {
     }
 
     private void serve(Waiting served) {
+        if (served.refusal != null) {
+            refuse(Objects.requireNonNull(served.refusal.getDescription()));
+            return;
+        }
         WatchRequest request = served.request;
         switch (request.getRequestUnionCase()) {
-            case CREATE_REQUEST -> create(request.getCreateRequest(), served.begin);
+            case CREATE_REQUEST -> {
+                try {
+                    create(request.getCreateRequest(), served);
+                } finally {
+                    context.watchers().release(served.places);
+                }
+            }
             case CANCEL_REQUEST -> cancel(request.getCancelRequest());
             case PROGRESS_REQUEST -> stream.progress();
             case REQUESTUNION_NOT_SET -> {
@@ -157,14 +201,14 @@ final class WatchRequests {
         }
     }
 
-    /// The order of the checks is etcd's.
-    private void create(WatchCreateRequest request, long begin) {
+    /// Creates a watcher, which takes over the request's places. The order of the checks is etcd's.
+    private void create(WatchCreateRequest request, Waiting served) {
         if (request.getStartRevision() < 0) {
             refuse(COMPACTED);
             return;
         }
         ByteString key = request.getKey().isEmpty() ? LOWEST_KEY : request.getKey();
-        // Looked at once: a watch goes on whatever becomes of its user.
+        // Checked once: the stream ends if its user loses a permission.
         Refusal denied = permit.refusal(key, request.getRangeEnd());
         if (denied != null) {
             refuse(goText(denied));
@@ -196,8 +240,15 @@ final class WatchRequests {
                                 request.getPrevKv(),
                                 request.getFiltersList().contains(FilterType.NOPUT),
                                 request.getFiltersList().contains(FilterType.NODELETE)),
-                        begin);
-        watches.put(id, new Watch(watcher, request.getFragment(), request.getProgressNotify()));
+                        served.begin);
+        watches.put(
+                id,
+                new Watch(
+                        watcher,
+                        request.getFragment(),
+                        request.getProgressNotify(),
+                        served.places));
+        served.places = 0;
         stream.noteWatcher();
         outbox.answer(
                 WatchResponse.newBuilder()
@@ -245,6 +296,7 @@ final class WatchRequests {
             overtaken--;
         }
         subscriber.cancel(watch.watcher());
+        context.watchers().release(watch.places());
         stream.noteWatchersLeft();
         outbox.answer(
                 WatchResponse.newBuilder()
@@ -256,6 +308,8 @@ final class WatchRequests {
 
     void clear() {
         closed = true;
+        waiting.forEach(request -> context.watchers().release(request.places));
+        watches.values().forEach(watch -> context.watchers().release(watch.places()));
         waiting.clear();
         watches.clear();
     }

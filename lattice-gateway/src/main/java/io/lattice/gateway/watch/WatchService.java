@@ -8,6 +8,8 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.raft.GroupHandle;
@@ -26,7 +28,6 @@ import io.lattice.statemachine.txn.RefusalException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
@@ -48,8 +49,9 @@ public final class WatchService implements BindableService {
             Headers headers,
             LinearizableGate gate,
             IntFunction<WatchContext.Limits> watchLimits,
-            ScheduledExecutorService history,
-            AnswerMemory memory) {
+            FairExecutor history,
+            AnswerMemory memory,
+            Pool watchers) {
         this.node = node;
         this.newContext =
                 keyspace ->
@@ -59,8 +61,9 @@ public final class WatchService implements BindableService {
                                 () -> node.store().view(),
                                 headers::at,
                                 fence(gate),
-                                history,
-                                memory,
+                                history.of(keyspace),
+                                memory.of(keyspace),
+                                watchers.of(keyspace),
                                 watchLimits.apply(keyspace));
     }
 

@@ -165,7 +165,10 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         });
         pumping = false;
         if (!ended) {
-            untaken.update(call.isReady(), outbox.untakenBytesMax());
+            untaken.update(
+                    call.isReady(),
+                    !outbox.isEmpty() || readingHistory || parts.isReading(),
+                    outbox.untakenBytesMax());
         }
     }
 
@@ -197,12 +200,20 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
             return outbox.send();
         }
         if (parts.isBusy()) {
-            parts.readNext();
+            if (hasRoomToCatchUp()) {
+                parts.readNext();
+            }
+            return false;
+        }
+        if (!untaken.hasRoomFor(subscriber.largeQueueBytes())) {
             return false;
         }
         enqueue(subscriber.take());
         if (outbox.isEmpty() && !readingHistory && subscriber.isBehind()) {
-            enqueue(subscriber.catchUpFromRecent());
+            if (!hasRoomToCatchUp()) {
+                return false;
+            }
+            enqueueMissed(subscriber.catchUpFromRecent());
             tellExpired();
             if (outbox.isEmpty()) {
                 readHistory();
@@ -210,6 +221,18 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
             return !readingHistory || !outbox.isEmpty();
         }
         return !outbox.isEmpty();
+    }
+
+    /// A pass over past events ends after 256 KiB, but its last event may have any size.
+    private boolean hasRoomToCatchUp() {
+        return untaken.hasRoomFor(context.limits().responseBytes());
+    }
+
+    private void enqueueMissed(List<EventBatch> batches) {
+        if (!batches.isEmpty()) {
+            untaken.loaded(batches, context.limits().responseBytes());
+            enqueue(batches);
+        }
     }
 
     private void enqueue(List<EventBatch> batches) {
@@ -312,7 +335,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         }
         subscriber.complete(result);
         tellExpired();
-        enqueue(result.batches());
+        enqueueMissed(result.batches());
         parts.begin(result.next());
         pump();
     }
@@ -358,6 +381,9 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
                 if (!call.isReady() || !outbox.send()) {
                     return false;
                 }
+            }
+            if (!untaken.hasRoomFor(subscriber.largeQueueBytes())) {
+                return false;
             }
             List<EventBatch> taken = subscriber.take();
             if (taken.isEmpty()) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.config.Limit;
 import io.lattice.gateway.security.SignMethod;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.proto.command.Command;
@@ -27,7 +29,10 @@ class CredentialsTest {
     private static Command signedBy(String commonName) {
         Credentials caller =
                 new Credentials(
-                        new SimpleTokens(Duration.ofSeconds(300), System::nanoTime),
+                        new SimpleTokens(
+                                Duration.ofSeconds(300),
+                                System::nanoTime,
+                                TestPools.of(Limit.TOKENS, 100_000)),
                         TestTenants.of(1),
                         new Metadata(),
                         commonName);
@@ -55,7 +60,9 @@ class CredentialsTest {
     @Test
     void aCallThatWaitsLongerThanItsTokenIsGoodForStaysInTheNameOfItsUser() {
         long[] now = {0};
-        SimpleTokens tokens = new SimpleTokens(Duration.ofSeconds(300), () -> now[0]);
+        SimpleTokens tokens =
+                new SimpleTokens(
+                        Duration.ofSeconds(300), () -> now[0], TestPools.of(Limit.TOKENS, 100_000));
         tokens.given(1, "ann", "token.1");
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "token.1");

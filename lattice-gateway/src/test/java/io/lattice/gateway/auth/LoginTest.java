@@ -2,6 +2,8 @@ package io.lattice.gateway.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.config.Limit;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +25,7 @@ class LoginTest {
     @Test
     void whatIsKeptOfAPasswordFitsAsAllOfIt() {
         String emoji = "\uD83D\uDE00";
-        try (Passwords passwords = new Passwords(4)) {
+        try (Passwords passwords = new Passwords(4, TestPools.of(Limit.PASSWORD_HASHES, 10))) {
             for (String password :
                     new String[] {"short", "x".repeat(71) + emoji, emoji.repeat(40)}) {
                 String hash = passwords.hash(password);

@@ -3,6 +3,8 @@ package io.lattice.gateway.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.config.Limit;
 import io.lattice.gateway.rpc.Reply;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -13,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class PasswordsTest {
     @Test
     void aPasswordFitsItsHashOnly() {
-        try (Passwords passwords = new Passwords(4)) {
+        try (Passwords passwords = new Passwords(4, TestPools.of(Limit.PASSWORD_HASHES, 10))) {
             String hash = passwords.hash("sécret");
 
             assertThat(hash)
@@ -43,7 +45,7 @@ class PasswordsTest {
     void nothingIsHashedForClientsThatHaveGone() throws Exception {
         Queue<String> hashed = new ConcurrentLinkedQueue<>();
         CountDownLatch done = new CountDownLatch(1);
-        try (Passwords passwords = new Passwords(4)) {
+        try (Passwords passwords = new Passwords(4, TestPools.of(Limit.PASSWORD_HASHES, 10))) {
             passwords.run(1, new Reply<>(new Client(true)), () -> hashed.add("gone"));
             passwords.run(
                     1,

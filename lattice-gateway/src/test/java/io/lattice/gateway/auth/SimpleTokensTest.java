@@ -2,6 +2,8 @@ package io.lattice.gateway.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.config.Limit;
 import io.lattice.statemachine.auth.Requester;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -9,7 +11,9 @@ import org.junit.jupiter.api.Test;
 
 class SimpleTokensTest {
     private final AtomicLong now = new AtomicLong(Long.MAX_VALUE - 1);
-    private final SimpleTokens tokens = new SimpleTokens(Duration.ofSeconds(300), now::get);
+    private final SimpleTokens tokens =
+            new SimpleTokens(
+                    Duration.ofSeconds(300), now::get, TestPools.of(Limit.TOKENS, 100_000));
 
     private void pass(int seconds) {
         now.addAndGet(Duration.ofSeconds(seconds).toNanos());

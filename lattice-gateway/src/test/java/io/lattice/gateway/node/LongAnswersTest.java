@@ -82,8 +82,15 @@ final class LongAnswersTest {
         port = ports.getLast().port();
         node =
                 LatticeNode.start(
-                        PlainConfig.of(root, "n1", ports.getFirst().port(), port),
-                        new AnswerMemory(4 << 20, Duration.ofMinutes(1), Duration.ofMillis(200)));
+                        PlainConfig.of(
+                                root,
+                                "n1",
+                                ports.getFirst().port(),
+                                port,
+                                "[limits]\nresponse_bytes_max = 4194304"),
+                        pool ->
+                                new AnswerMemory(
+                                        pool, Duration.ofMinutes(1), Duration.ofMillis(200)));
         channel = connect();
         Random random = new Random(1);
         for (int i = 0; i < KEYS; i++) {

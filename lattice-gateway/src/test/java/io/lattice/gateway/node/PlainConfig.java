@@ -13,6 +13,13 @@ final class PlainConfig {
     /// @param directory where its data goes
     static LatticeConfig of(Path directory, String nodeId, int raftPort, int clientPort)
             throws ConfigException {
+        return of(directory, nodeId, raftPort, clientPort, "");
+    }
+
+    /// @param more further sections
+    static LatticeConfig of(
+            Path directory, String nodeId, int raftPort, int clientPort, String more)
+            throws ConfigException {
         String toml =
                 """
                 [cluster]
@@ -28,6 +35,6 @@ final class PlainConfig {
                 enabled = false
                 """
                         .formatted(nodeId, raftPort, clientPort);
-        return ConfigLoader.load(toml, "test", directory, Map.of(), Map.of());
+        return ConfigLoader.load(toml + more, "test", directory, Map.of(), Map.of());
     }
 }

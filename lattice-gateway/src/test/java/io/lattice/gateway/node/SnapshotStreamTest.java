@@ -51,8 +51,13 @@ class SnapshotStreamTest {
         var ports = TestNode.addresses(2);
         node =
                 LatticeNode.start(
-                        PlainConfig.of(root, "n1", ports.getFirst().port(), ports.getLast().port()),
-                        new AnswerMemory(8 << 20, PATIENCE, PATIENCE));
+                        PlainConfig.of(
+                                root,
+                                "n1",
+                                ports.getFirst().port(),
+                                ports.getLast().port(),
+                                "[limits]\nresponse_bytes_max = 8388608"),
+                        pool -> new AnswerMemory(pool, PATIENCE, PATIENCE));
         channel =
                 NettyChannelBuilder.forAddress("127.0.0.1", ports.getLast().port())
                         .usePlaintext()

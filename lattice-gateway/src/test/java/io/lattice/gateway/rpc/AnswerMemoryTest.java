@@ -2,14 +2,19 @@ package io.lattice.gateway.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.config.Limit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class AnswerMemoryTest {
+    private final Pool pool = TestPools.of(Limit.RESPONSE_BYTES, 100);
     private final AnswerMemory memory =
-            new AnswerMemory(100, Duration.ofDays(1), Duration.ofMillis(-1));
+            new AnswerMemory(pool, Duration.ofDays(1), Duration.ofMillis(-1));
     private final List<String> told = new ArrayList<>();
 
     private AnswerMemory.Holder holder(String name) {
@@ -28,9 +33,9 @@ final class AnswerMemoryTest {
 
     @Test
     void claimsWaitInTheOrderOfComing() {
-        AnswerMemory.Claim first = memory.claim(60, holder("a"));
-        AnswerMemory.Claim second = memory.claim(60, holder("b"));
-        AnswerMemory.Claim third = memory.claim(30, holder("c"));
+        AnswerMemory.Claim first = memory.of(1).claim(60, holder("a"));
+        AnswerMemory.Claim second = memory.of(1).claim(60, holder("b"));
+        AnswerMemory.Claim third = memory.of(1).claim(30, holder("c"));
         assertThat(told).containsExactly("a");
 
         first.release();
@@ -39,35 +44,35 @@ final class AnswerMemoryTest {
         assertThat(told).containsExactly("a", "b", "c");
         assertThat(second.isHeld()).isTrue();
         assertThat(third.isHeld()).isTrue();
-        assertThat(memory.tryClaim(11, holder("d"))).isNull();
-        assertThat(memory.tryClaim(10, holder("e"))).isNotNull();
+        assertThat(memory.of(1).tryClaim(11, holder("d"))).isNull();
+        assertThat(memory.of(1).tryClaim(10, holder("e"))).isNotNull();
     }
 
     @Test
     void whoStopsWaitingHoldsNobodyUp() {
-        AnswerMemory.Claim first = memory.claim(60, holder("a"));
-        AnswerMemory.Claim second = memory.claim(100, holder("b"));
-        AnswerMemory.Claim third = memory.claim(40, holder("c"));
+        AnswerMemory.Claim first = memory.of(1).claim(60, holder("a"));
+        AnswerMemory.Claim second = memory.of(1).claim(100, holder("b"));
+        AnswerMemory.Claim third = memory.of(1).claim(40, holder("c"));
 
         second.release();
 
         assertThat(told).containsExactly("a", "c");
         first.release();
         third.release();
-        assertThat(memory.claim(1_000, holder("all of it")).isHeld()).isTrue();
+        assertThat(memory.of(1).claim(1_000, holder("all of it")).isHeld()).isTrue();
     }
 
     @Test
     void clientsHaveLessTimeWhileOthersWait() {
-        AnswerMemory.Claim paused = memory.claim(60, holder("a"));
-        AnswerMemory.Claim working = memory.claim(40, holder("b"));
+        AnswerMemory.Claim paused = memory.of(1).claim(60, holder("a"));
+        AnswerMemory.Claim working = memory.of(1).claim(40, holder("b"));
         paused.awaitClient();
         working.awaitClient();
         working.work();
         memory.look();
         assertThat(told).containsExactly("a", "b");
 
-        AnswerMemory.Claim next = memory.claim(10, holder("c"));
+        AnswerMemory.Claim next = memory.of(1).claim(10, holder("c"));
         memory.look();
 
         assertThat(told).containsExactly("a", "b", "a is overdue");
@@ -75,14 +80,27 @@ final class AnswerMemoryTest {
     }
 
     @Test
+    void aTenantDoesNotWaitBehindAnotherAndKeepsItsTimeWithinItsReserve() {
+        pool.divide(Map.of(1, "a", 2, "b"));
+        memory.of(1).claim(75, holder("a")).awaitClient();
+        AnswerMemory.Claim waiting = memory.of(1).claim(10, holder("more of a"));
+
+        memory.of(2).claim(25, holder("b")).awaitClient();
+        memory.look();
+
+        assertThat(waiting.isHeld()).isFalse();
+        assertThat(told).containsExactly("a", "b", "a is overdue");
+    }
+
+    @Test
     void whatCouldNotWaitMakesMemoryShort() {
-        AnswerMemory.Claim noted = memory.note(101, holder("a"));
+        AnswerMemory.Claim noted = memory.of(1).note(101, holder("a"));
 
         memory.look();
 
         assertThat(told).containsExactly("a is overdue");
         noted.release();
-        memory.note(100, holder("b"));
+        memory.of(1).note(100, holder("b"));
         memory.look();
         assertThat(told).containsExactly("a is overdue");
     }

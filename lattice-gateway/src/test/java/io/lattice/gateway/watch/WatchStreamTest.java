@@ -3,6 +3,9 @@ package io.lattice.gateway.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.config.Limit;
 import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.command.Command;
@@ -31,9 +34,11 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -62,7 +67,8 @@ class WatchStreamTest {
             () -> {
                 throw new StoreUnavailableException("nothing is read");
             };
-    private AnswerMemory memory = AnswerMemory.ofHeap();
+    private AnswerMemory memory = new AnswerMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20));
+    private final Share watchers = TestPools.of(Limit.WATCHERS, 100_000).of(KEYSPACE);
     private WatchStream stream;
     private int sent;
 
@@ -79,7 +85,8 @@ class WatchStreamTest {
                         revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
                         (now, ready, failed) -> fence.add(ready),
                         Runnable::run,
-                        memory,
+                        memory.of(KEYSPACE),
+                        watchers,
                         new WatchContext.Limits(
                                 1 << 20,
                                 watchersMax,
@@ -280,12 +287,16 @@ class WatchStreamTest {
     /// One change goes to any number of streams.
     @Test
     void aLargeEventWaitsForItsMemory(@TempDir Path directory) throws Exception {
-        memory = new AnswerMemory(200_000, Duration.ofHours(1), Duration.ofHours(1));
+        memory =
+                new AnswerMemory(
+                        TestPools.of(Limit.RESPONSE_BYTES, 200_000),
+                        Duration.ofHours(1),
+                        Duration.ofHours(1));
         try (StateStore store = openStore(directory)) {
             open(1);
             send(1, create(0));
             passFences();
-            AnswerMemory.Claim others = memory.note(150_000, () -> {});
+            AnswerMemory.Claim others = memory.of(KEYSPACE).note(150_000, () -> {});
             ByteString large = ByteString.copyFrom(new byte[100_000]);
             apply(
                     store,
@@ -300,6 +311,33 @@ class WatchStreamTest {
             others.release();
 
             assertThat(received().getLast().getEvents(0).getKv().getValue()).isEqualTo(large);
+        }
+    }
+
+    @Test
+    void pastEventsAreNotLoadedWithoutMemory(@TempDir Path directory) throws Exception {
+        try (StateStore store = openStore(directory)) {
+            apply(store, 3, put());
+            AtomicInteger reads = new AtomicInteger();
+            views =
+                    () -> {
+                        reads.incrementAndGet();
+                        return store.view();
+                    };
+            AnswerMemory.Claim others = memory.of(KEYSPACE).note(memory.bytesMax(), () -> {});
+            open(1);
+            send(1, create(1));
+            passFences();
+
+            assertThat(received()).allMatch(WatchResponse::getCreated);
+            assertThat(reads).hasValue(0);
+            others.release();
+
+            Awaitility.await()
+                    .until(() ->
+                            received().stream()
+                                    .anyMatch(response -> response.getEventsCount() > 0));
+            assertThat(onLoop(() -> memory.of(KEYSPACE).exceeds(0))).isFalse();
         }
     }
 

@@ -231,6 +231,11 @@ public final class StateStore implements AutoCloseable {
         return applier.lessor().count();
     }
 
+    /// Returns how many leases a keyspace has. Any thread.
+    public int leaseCount(int keyspace) {
+        return applier.lessor().count(keyspace);
+    }
+
     /// What was applied since it was opened. Any thread.
     public Operations operations() {
         return applier.operations();

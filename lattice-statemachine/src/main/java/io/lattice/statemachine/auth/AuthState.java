@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,7 +36,11 @@ public final class AuthState {
     private static final int ROLE_BYTES = 256;
     private static final int PERMISSION_BYTES = 128;
 
-    /// Ranges that are kept worked out.
+    /// Ranges that are kept worked out: one for so many bytes of users and roles, within bounds. So
+    /// the limit on those bytes bounds this memory too.
+    private static final int BYTES_PER_KEPT = 16;
+
+    private static final int KEPT_MIN = 10_000;
     private static final int KEPT_MAX = 1_000_000;
 
     private final boolean enabled;
@@ -44,6 +49,7 @@ public final class AuthState {
     private final Map<String, Role> roles;
     private final Map<String, KeyAccess> access = new ConcurrentHashMap<>();
     private final AtomicLong kept = new AtomicLong();
+    private final long bytes;
 
     private AuthState(
             boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
@@ -51,6 +57,7 @@ public final class AuthState {
         this.revision = revision;
         this.users = users;
         this.roles = roles;
+        this.bytes = measure(users, roles);
     }
 
     /// Users and roles as they were stored, by this store or an etcd.
@@ -123,7 +130,7 @@ public final class AuthState {
             }
         }
         KeyAccess made = KeyAccess.of(user.getRolesList().contains(ROOT), granted);
-        if (kept.addAndGet(made.size()) > KEPT_MAX) {
+        if (kept.addAndGet(made.size()) > Math.clamp(bytes / BYTES_PER_KEPT, KEPT_MIN, KEPT_MAX)) {
             access.clear();
             kept.set(made.size());
         }
@@ -133,6 +140,10 @@ public final class AuthState {
 
     /// Bytes that users and roles take in memory, roughly, and the same on every replica.
     public long bytes() {
+        return bytes;
+    }
+
+    private static long measure(Map<String, User> users, Map<String, Role> roles) {
         long bytes = 0;
         for (User user : users.values()) {
             bytes += USER_BYTES + user.getSerializedSize();
@@ -144,6 +155,33 @@ public final class AuthState {
                             + (long) PERMISSION_BYTES * role.getKeyPermissionCount();
         }
         return bytes;
+    }
+
+    /// Returns whether a user has lost something since an earlier state: its account, its password,
+    /// a role, or a permission of one of its roles.
+    public boolean hasRestricted(String name, AuthState earlier) {
+        User before = earlier.user(name);
+        User now = user(name);
+        if (before == null) {
+            return false;
+        }
+        if (now == null || !now.getPassword().equals(before.getPassword())) {
+            return true;
+        }
+        return !now.getRolesList().contains(ROOT)
+                && before.getRolesList().stream()
+                        .anyMatch(role ->
+                                !now.getRolesList().contains(role) || hasNarrowed(role, earlier));
+    }
+
+    private boolean hasNarrowed(String name, AuthState earlier) {
+        Role before = earlier.role(name);
+        Role now = role(name);
+        return before != null
+                && !before.equals(now)
+                && (now == null
+                        || !new HashSet<>(now.getKeyPermissionList())
+                                .containsAll(before.getKeyPermissionList()));
     }
 
     /// Makes users and roles count. No new auth revision.

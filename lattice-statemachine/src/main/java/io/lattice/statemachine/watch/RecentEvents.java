@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,7 @@ final class RecentEvents {
     /// Log entries that are remembered when their events are gone: of some tenths of a second at least.
     private static final int GONE_MAX = 1_024;
 
-    private final long bytesMax;
+    private final LongSupplier bytesMax;
     private final int countMax;
     private final AtomicLong bytes = new AtomicLong();
     private @Nullable WatchEvent[] ring = new WatchEvent[64];
@@ -31,7 +32,7 @@ final class RecentEvents {
     private record Gone(long index, long before) {}
 
     /// @param first the revision from which on no event is missing
-    RecentEvents(long bytesMax, int countMax, long first) {
+    RecentEvents(LongSupplier bytesMax, int countMax, long first) {
         this.bytesMax = bytesMax;
         this.countMax = countMax;
         this.first = first;
@@ -73,7 +74,7 @@ final class RecentEvents {
     private void evict() {
         long newest = at(size - 1).revision();
         while (size > 0
-                && (bytes.get() > bytesMax || size > countMax)
+                && (bytes.get() > bytesMax.getAsLong() || size > countMax)
                 && at(0).revision() < newest) {
             first = at(0).revision() + 1;
             noteGone(at(0));

@@ -33,6 +33,9 @@ public final class Subscriber {
     /// Bytes of events after which a stream takes no further revision at once.
     private static final long TAKEN_BYTES_MAX = 256 << 10;
 
+    /// Bytes of events from which a queue counts as large.
+    private static final long LARGE_QUEUE_BYTES = 64 << 10;
+
     /// Recent events after which a pass over them looks at no further revision.
     private static final int RECENT_SCANNED_MAX = 1_000;
 
@@ -54,6 +57,10 @@ public final class Subscriber {
     // Guarded by the hub's lock.
     private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
     private long queuedBytes;
+
+    /// A copy of [#queuedBytes] that is only written while the queue is large, since that is dear.
+    private volatile long largeQueueBytes;
+
     private boolean woken;
     private boolean lagging;
     private long from;
@@ -96,7 +103,28 @@ public final class Subscriber {
         }
         queue.add(new Waiting(event, interest));
         queuedBytes += event.weight();
+        publishQueueSize();
         markWoken(toWake);
+    }
+
+    private void publishQueueSize() {
+        if (queuedBytes > LARGE_QUEUE_BYTES) {
+            largeQueueBytes = queuedBytes;
+        } else if (largeQueueBytes != 0) {
+            largeQueueBytes = 0;
+        }
+    }
+
+    /// Returns the bytes of the events that wait if there are more than 64 KiB, else 0.
+    public long largeQueueBytes() {
+        return largeQueueBytes;
+    }
+
+    /// Drops the queue if it has an event from before a revision. Apply thread, with the lock.
+    void dropQueueBefore(long revision, List<Subscriber> toWake) {
+        if (!queue.isEmpty() && queue.getFirst().event.revision() < revision) {
+            fallBehind(revision, toWake);
+        }
     }
 
     /// Apply thread, with the lock: from `revision` on, or from what waits on, watchers in step have to be brought up.
@@ -106,6 +134,7 @@ public final class Subscriber {
             from = Math.max(from, queue.isEmpty() ? revision : queue.getFirst().event.revision());
             queue.clear();
             queuedBytes = 0;
+            publishQueueSize();
         }
         markWoken(toWake);
     }
@@ -238,6 +267,7 @@ public final class Subscriber {
                 queuedBytes -= head.event.weight();
             }
             from = last + 1;
+            publishQueueSize();
         }
         return batches(taken, bound);
     }

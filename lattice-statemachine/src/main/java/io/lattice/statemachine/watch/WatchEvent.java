@@ -119,6 +119,11 @@ public final class WatchEvent {
         return OVERHEAD_BYTES + change.bytes();
     }
 
+    /// Returns about how many bytes it holds now, with the previous record if that was read.
+    public synchronized int heldBytes() {
+        return weight() + (previous == null ? 0 : previous.length);
+    }
+
     /// From here on it counts in `events`, and what is encoded later too.
     synchronized void enter(RecentEvents events) {
         charged = events;

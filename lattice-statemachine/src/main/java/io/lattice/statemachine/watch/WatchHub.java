@@ -29,7 +29,7 @@ public final class WatchHub {
 
     private final Object lock = new Object();
     private final Map<Integer, Feed> feeds = new HashMap<>();
-    private final long recentBytesMax;
+    private volatile long recentBytesMax;
     private final int recentCountMax;
     private @Nullable StoreState state;
     private volatile boolean wanted;
@@ -44,12 +44,20 @@ public final class WatchHub {
         this.recentCountMax = recentCountMax;
     }
 
+    /// Lowers the bound on the recent events of each keyspace, or raises it up to the default.
+    public void limitRecent(long bytesMax) {
+        recentBytesMax = Math.min(RECENT_BYTES_MAX, bytesMax);
+    }
+
     /// The changes of one keyspace and who wants them. Guarded by the lock.
     static final class Feed {
         private final int keyspace;
         private final RangeIndex<Subscriber.Interest> index = new RangeIndex<>();
         private final RecentEvents recent;
         private final Set<Subscriber> subscribers = new HashSet<>();
+
+        /// Of the events since the queues were last checked for old ones.
+        private long addedBytes;
 
         Feed(int keyspace, RecentEvents recent) {
             this.keyspace = keyspace;
@@ -109,8 +117,20 @@ public final class WatchHub {
                 feed.index.match(
                         change.key(),
                         interest -> interest.subscriber().offer(event, interest, woken));
+                feed.addedBytes += event.weight();
+                if (feed.addedBytes > recentBytesMax) {
+                    dropOldQueues(feed, woken);
+                }
             }
         }
+    }
+
+    /// A queue keeps its events alive after they have left the recent ones. Dropping such queues
+    /// bounds all queues of a keyspace together by twice its recent events.
+    private static void dropOldQueues(Feed feed, List<Subscriber> woken) {
+        feed.addedBytes = 0;
+        long first = feed.recent.first();
+        feed.subscribers.forEach(subscriber -> subscriber.dropQueueBefore(first, woken));
     }
 
     /// Whoever watches keys of a range has to look up what the entry did to them.
@@ -171,7 +191,10 @@ public final class WatchHub {
             Feed feed = feeds.get(keyspace);
             if (feed == null) {
                 long first = keyspaceState(keyspace).revision() + 1;
-                feed = new Feed(keyspace, new RecentEvents(recentBytesMax, recentCountMax, first));
+                feed =
+                        new Feed(
+                                keyspace,
+                                new RecentEvents(() -> recentBytesMax, recentCountMax, first));
                 feeds.put(keyspace, feed);
             }
             Subscriber subscriber = new Subscriber(this, feed, wake);

@@ -1,0 +1,82 @@
+package io.lattice.gateway.maintenance;
+
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.TxnRequest;
+import io.lattice.proto.v3electionpb.ElectionGrpc;
+import io.lattice.proto.v3lockpb.LockGrpc;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RequestChecks;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Refuses the requests that store something while [SpaceKeeper] finds their tenant full, whether
+/// its alarm stands or not. They are the requests that the alarm NOSPACE refuses. Thread-safe.
+public record SpaceGate(SpaceKeeper space) implements ServerInterceptor {
+    private static final Set<String> STORING =
+            Set.of(
+                    KVGrpc.getPutMethod().getFullMethodName(),
+                    KVGrpc.getTxnMethod().getFullMethodName(),
+                    LeaseGrpc.getLeaseGrantMethod().getFullMethodName(),
+                    LockGrpc.getLockMethod().getFullMethodName(),
+                    ElectionGrpc.getCampaignMethod().getFullMethodName(),
+                    ElectionGrpc.getProclaimMethod().getFullMethodName());
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        ServerCall.Listener<Q> service = next.startCall(call, headers);
+        return STORING.contains(call.getMethodDescriptor().getFullMethodName())
+                ? new Listener<>(service, call, space, Tenant.current().keyspace())
+                : service;
+    }
+
+    /// Checks when the request is complete, which a client can delay for as long as it likes.
+    private static final class Listener<Q> extends SimpleForwardingServerCallListener<Q> {
+        private final ServerCall<Q, ?> call;
+        private final SpaceKeeper space;
+        private final int keyspace;
+        private @Nullable Q request;
+
+        Listener(
+                ServerCall.Listener<Q> service,
+                ServerCall<Q, ?> call,
+                SpaceKeeper space,
+                int keyspace) {
+            super(service);
+            this.call = call;
+            this.space = space;
+            this.keyspace = keyspace;
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            request = message;
+            super.onMessage(message);
+        }
+
+        @Override
+        public void onHalfClose() {
+            Q complete = request;
+            request = null;
+            if (complete != null && space.isFull(keyspace) && stores(complete)) {
+                space.raiseAlarm(
+                        keyspace,
+                        () -> call.close(ErrorMapper.status(Refusal.NO_SPACE), new Metadata()));
+            } else {
+                super.onHalfClose();
+            }
+        }
+
+        private static boolean stores(Object request) {
+            return !(request instanceof TxnRequest txn) || RequestChecks.hasPut(txn);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.lattice.gateway.rpc;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
+import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Pools;
+import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.admission.TenantAdmission;
+import io.lattice.gateway.admission.TenantMeter;
+import io.lattice.gateway.admission.Tenants;
+import io.lattice.gateway.config.Limit;
+import io.lattice.proto.v3electionpb.ElectionGrpc;
+import io.lattice.proto.v3lockpb.LockGrpc;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Holds each call to its tenant's limits for as long as the call lasts: it takes a place among the
+/// calls or streams, counts unread responses, paces the messages of a client's stream, and ends a
+/// lasting call whose client loses the tenant. Stands directly behind [TenantAdmission].
+///
+/// Thread-safe. Calls begin on the event loops.
+public final class CallLimits implements ServerInterceptor {
+    /// The unary methods that may wait without a time limit.
+    private static final Set<String> WAITING =
+            Set.of(
+                    LockGrpc.getLockMethod().getFullMethodName(),
+                    ElectionGrpc.getCampaignMethod().getFullMethodName());
+
+    private final TenantAdmission admission;
+    private final Supplier<Tenants> tenants;
+    private final Pools pools;
+    private final Pool calls;
+    private final Pool streams;
+    private final AnswerMemory memory;
+    private final EndableStreams lasting = new EndableStreams();
+
+    /// Health checks belong to no tenant, and must not take a tenant's places.
+    private final Share healthStreams;
+
+    /// Creates the interceptor. The caller has to call [#endDenied] periodically.
+    public CallLimits(
+            TenantAdmission admission,
+            Supplier<Tenants> tenants,
+            Pools pools,
+            AnswerMemory memory) {
+        this.admission = admission;
+        this.tenants = tenants;
+        this.pools = pools;
+        this.calls = pools.of(Limit.CALLS);
+        this.streams = pools.of(Limit.STREAMS);
+        this.memory = memory;
+        this.healthStreams = new Pool(Limit.STREAMS, pools.capacity()).of(0);
+    }
+
+    /// Ends the idle calls whose clients have lost their tenant.
+    public void endDenied() {
+        lasting.endDenied();
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+        boolean unary = method.getType() == MethodDescriptor.MethodType.UNARY;
+        if (HealthGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+            return unary
+                    ? next.startCall(call, headers)
+                    : new PlacedCall<>(call, healthStreams, memory.of(0)).start(headers, next);
+        }
+        Tenant tenant = Tenant.current();
+        int keyspace = tenant.keyspace();
+        PlacedCall<Q, A> placed =
+                new PlacedCall<>(call, (unary ? calls : streams).of(keyspace), memory.of(keyspace));
+        if (unary && !WAITING.contains(method.getFullMethodName())) {
+            return placed.start(headers, next);
+        }
+        ServerCallHandler<Q, A> service =
+                method.getType().clientSendsOneMessage()
+                        ? next
+                        : (stream, metadata) ->
+                                new PacedStream<>(
+                                                stream,
+                                                () -> meter(tenant),
+                                                pools.of(Limit.LEASES).of(keyspace))
+                                        .start(metadata, next);
+        Supplier<@Nullable Status> denial = admission.access(call, headers);
+        return placed.start(
+                headers, (guarded, metadata) -> lasting.guard(guarded, metadata, service, denial));
+    }
+
+    /// A stream outlasts manifests, and another quota comes with another meter.
+    private TenantMeter meter(Tenant admitted) {
+        return Objects.requireNonNullElse(tenants.get().ofKeyspace(admitted.keyspace()), admitted)
+                .meter();
+    }
+}

@@ -1,0 +1,119 @@
+package io.lattice.gateway.rpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.admission.TenantMeter;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.netty.util.internal.ThreadExecutorMap;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// A client's stream whose messages count against the tenant's rate. While the tenant is over it,
+/// the stream reads no further messages, so that flow control slows the client down. A refusal would
+/// end all watchers or leases of the stream.
+///
+/// The service asks for messages from any thread; the listener runs on the event loop.
+final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final Supplier<TenantMeter> meter;
+    private final Share leases;
+    private final boolean keepAlives;
+    private final ScheduledExecutorService loop;
+
+    // Guarded by this.
+    private int deferred;
+    private @Nullable Future<?> timer;
+    private boolean over;
+
+    /// Must be called on the call's event loop.
+    ///
+    /// @param leases the tenant's leases, which decide its rate of keepalives
+    PacedStream(ServerCall<Q, A> call, Supplier<TenantMeter> meter, Share leases) {
+        super(call);
+        this.meter = meter;
+        this.leases = leases;
+        this.keepAlives =
+                LeaseGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
+        this.loop =
+                Objects.requireNonNull(
+                        ThreadExecutorMap.currentExecutor(),
+                        "a stream was opened outside of an event loop");
+    }
+
+    Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
+        return new Counting(next.startCall(this, headers));
+    }
+
+    @Override
+    public void request(int count) {
+        long pauseNanos = keepAlives ? meter.get().keepAlivePauseNanos() : meter.get().pauseNanos();
+        if (pauseNanos == 0) {
+            super.request(count);
+            return;
+        }
+        synchronized (this) {
+            deferred += count;
+            if (timer == null && !over) {
+                timer = loop.schedule(this::resume, pauseNanos, TimeUnit.NANOSECONDS);
+            }
+        }
+    }
+
+    /// Does not check the rate again: many streams would wake for each token.
+    private void resume() {
+        int count;
+        synchronized (this) {
+            count = deferred;
+            deferred = 0;
+            timer = null;
+        }
+        super.request(count);
+    }
+
+    private synchronized void end() {
+        over = true;
+        if (timer != null) {
+            timer.cancel(false);
+        }
+    }
+
+    private final class Counting extends SimpleForwardingServerCallListener<Q> {
+        Counting(Listener<Q> service) {
+            super(service);
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            TenantMeter current = meter.get();
+            if (current.isLimited()) {
+                if (keepAlives) {
+                    current.countKeepAlive(leases.used());
+                } else {
+                    current.countMessage(
+                            message instanceof MessageLite whole ? whole.getSerializedSize() : 0);
+                }
+            }
+            super.onMessage(message);
+        }
+
+        @Override
+        public void onCancel() {
+            end();
+            super.onCancel();
+        }
+
+        @Override
+        public void onComplete() {
+            end();
+            super.onComplete();
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.lattice.gateway.rpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.lattice.gateway.admission.Share;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+
+/// A call that holds one of its tenant's places until the transport is done with it, and whose
+/// latest response counts as unread until then. A response is dropped if the tenant's clients have
+/// left far too much unread, because a response that exists already cannot wait for memory.
+///
+/// The service sends from any thread, one at a time; the listener runs on the event loop.
+final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    /// The call's place covers a response of this size.
+    private static final int UNCOUNTED_BYTES_MAX = 1 << 10;
+
+    /// The service KV counts responses of this size itself, and cuts off their clients in time.
+    private static final int KV_COUNTED_BYTES_MIN = 64 << 10;
+
+    /// The multiple of its share of the response memory from which a tenant's responses are dropped.
+    private static final double DROP_FACTOR = 2;
+
+    private final Share places;
+    private final AnswerMemory.Account memory;
+    private volatile boolean dropped;
+
+    // Guarded by this.
+    private int unreadBytes;
+    private boolean over;
+
+    PlacedCall(ServerCall<Q, A> call, Share places, AnswerMemory.Account memory) {
+        super(call);
+        this.places = places;
+        this.memory = memory;
+    }
+
+    /// Starts the call, or refuses it if the tenant has no place for it.
+    Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
+        if (!places.tryTake(1)) {
+            close(places.refusal(1), new Metadata());
+            return new Listener<>() {};
+        }
+        try {
+            return new Ending(next.startCall(this, headers));
+        } catch (RuntimeException e) {
+            end();
+            throw e;
+        }
+    }
+
+    @Override
+    public void sendMessage(A message) {
+        if (dropped) {
+            return;
+        }
+        int bytes = message instanceof MessageLite whole ? whole.getSerializedSize() : 0;
+        if (bytes > UNCOUNTED_BYTES_MAX) {
+            if (memory.exceeds(DROP_FACTOR)) {
+                drop(bytes);
+                return;
+            }
+            if (bytes < KV_COUNTED_BYTES_MIN
+                    || !KVGrpc.SERVICE_NAME.equals(getMethodDescriptor().getServiceName())) {
+                setUnread(bytes);
+            }
+        }
+        super.sendMessage(message);
+    }
+
+    private void drop(int bytes) {
+        Status refusal = memory.refusal(bytes);
+        close(
+                refusal.withDescription(
+                        refusal.getDescription()
+                                + "; the request was served, but its response was dropped"),
+                new Metadata());
+        dropped = true;
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        if (!dropped) {
+            super.close(status, trailers);
+        }
+    }
+
+    /// Streams send a large message only after the client has read the previous one.
+    private void setUnread(int bytes) {
+        int change;
+        synchronized (this) {
+            int counted = over ? 0 : bytes;
+            change = counted - unreadBytes;
+            unreadBytes = counted;
+        }
+        if (change != 0) {
+            memory.count(change);
+        }
+    }
+
+    private void end() {
+        synchronized (this) {
+            if (over) {
+                return;
+            }
+            over = true;
+        }
+        places.release(1);
+        setUnread(0);
+    }
+
+    private final class Ending extends SimpleForwardingServerCallListener<Q> {
+        Ending(Listener<Q> service) {
+            super(service);
+        }
+
+        @Override
+        public void onReady() {
+            if (!getMethodDescriptor().getType().serverSendsOneMessage()) {
+                setUnread(0);
+            }
+            super.onReady();
+        }
+
+        @Override
+        public void onCancel() {
+            end();
+            super.onCancel();
+        }
+
+        /// To the service, a call whose response was dropped is cancelled.
+        @Override
+        public void onComplete() {
+            end();
+            if (dropped) {
+                super.onCancel();
+            } else {
+                super.onComplete();
+            }
+        }
+    }
+}

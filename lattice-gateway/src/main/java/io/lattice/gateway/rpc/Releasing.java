@@ -1,0 +1,23 @@
+package io.lattice.gateway.rpc;
+
+import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.raft.write.ProposalFailure;
+import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.statemachine.txn.Outcome;
+
+/// Releases what a command took of its tenant's share when the command is no longer in flight. If it
+/// was applied, the replicated state counts the amount from then on.
+public record Releasing(Share share, long amount, Proposer.Completion next)
+        implements Proposer.Completion {
+    @Override
+    public void done(Outcome outcome) {
+        share.release(amount);
+        next.done(outcome);
+    }
+
+    @Override
+    public void failed(ProposalFailure failure) {
+        share.release(amount);
+        next.failed(failure);
+    }
+}

@@ -1,0 +1,98 @@
+package io.lattice.gateway.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.gateway.config.Capacity;
+import io.lattice.gateway.config.Limit;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// How a node's limit is divided among its tenants.
+class PoolTest {
+    private static Pool pool(Map<String, Long> given, String... tenants) {
+        Pool pool = new Pool(Limit.LEASES, new Capacity(0, given));
+        pool.divide(
+                IntStream.range(0, tenants.length)
+                        .boxed()
+                        .collect(Collectors.toMap(i -> i + 1, i -> tenants[i])));
+        return pool;
+    }
+
+    private static int takeAll(Share share) {
+        int taken = 0;
+        while (share.tryTake(1)) {
+            taken++;
+        }
+        return taken;
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 100})
+    void theOnlyTenantGetsTheWholeLimit(long limit) {
+        assertThat(takeAll(pool(Map.of("limits.leases_max", limit), "a").of(1))).isEqualTo(limit);
+    }
+
+    @Test
+    void eachTenantKeepsItsReserveAndTheSharedHalfGoesToTheFirst() {
+        Pool pool = pool(Map.of("limits.leases_max", 100L), "a", "b");
+
+        assertThat(takeAll(pool.of(1))).isEqualTo(75);
+        assertThat(takeAll(pool.of(2))).isEqualTo(25);
+        pool.of(1).release(10);
+        assertThat(takeAll(pool.of(2))).isEqualTo(10);
+        assertThat(pool.of(2).refusal(1).getDescription())
+                .endsWith(
+                        "would have 36 leases; allowed its share of the node's 100 (limits.leases_max)");
+    }
+
+    @Test
+    void aTenantBelowItsReserveIsServedEvenIfTheAmountIsLarger() {
+        Pool pool = pool(Map.of("limits.leases_max", 100L), "a", "b");
+        takeAll(pool.of(1));
+
+        assertThat(pool.of(2).tryTake(40)).isTrue();
+        assertThat(pool.of(2).tryTake(1)).isFalse();
+    }
+
+    @Test
+    void aTenantsOwnKeyBeatsThatOfAllTenants() {
+        Pool pool =
+                pool(
+                        Map.of(
+                                "limits.leases_max",
+                                100L,
+                                "tenants.leases_max",
+                                5L,
+                                "tenants.tenant.b.leases_max",
+                                7L),
+                        "a",
+                        "b");
+
+        assertThat(takeAll(pool.of(1))).isEqualTo(5);
+        assertThat(takeAll(pool.of(2))).isEqualTo(7);
+        assertThat(pool.of(1).refusal(1).getDescription()).endsWith("5 (tenants.leases_max)");
+    }
+
+    @Test
+    void whatIsStoredCountsWithWhatIsInFlight() {
+        Pool pool = pool(Map.of("limits.leases_max", 100L), "a", "b");
+        pool.countStored(keyspace -> keyspace == 1 ? 70 : 0);
+
+        assertThat(takeAll(pool.of(2))).isEqualTo(30);
+        assertThat(takeAll(pool.of(1))).isZero();
+    }
+
+    @Test
+    void theDefaultsAllowTheSizesInTheManual() {
+        for (Limit limit : List.of(Limit.LEASES, Limit.WATCHERS)) {
+            assertThat(limit.defaultFor(1L << 30)).isGreaterThan(1_000_000);
+            assertThat(limit.defaultFor(6L << 30)).isGreaterThan(5_000_000);
+        }
+        assertThat(Limit.STREAMS.defaultFor(1L << 30)).isGreaterThan(15_000);
+    }
+}
