@@ -34,13 +34,16 @@ import io.lattice.proto.etcdserverpb.PutResponse;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.RangeStreamResponse;
+import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.query.KeptValues;
 import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
+import io.lattice.statemachine.txn.TxnWork;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -56,11 +59,15 @@ import org.jspecify.annotations.Nullable;
 public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final GroupHandle node;
     private final RequestLimits limits;
+    private final WorkLimits workLimits;
     private final LinearizableGate gate;
     private final IntFunction<PacedRead.Where> newPlace;
 
     /// Where the reads of a keyspace run.
     private final Map<Integer, PacedRead.Where> places = new ConcurrentHashMap<>();
+
+    /// By keyspace.
+    private final Map<Integer, HeavyWrites> heavyWrites = new ConcurrentHashMap<>();
 
     /// @param scans runs reads that may take long
     /// @param reads those under way whose clients take their time
@@ -75,6 +82,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         this.gate = gate;
         this.node = node;
         this.limits = limits;
+        this.workLimits = new WorkLimits(limits);
         this.newPlace =
                 keyspace ->
                         new PacedRead.Where(
@@ -315,13 +323,23 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             new Reply<>(observer).fail(outdated);
             return;
         }
-        CommandAnswer<TxnResponse> answer =
-                answer(observer, stream, command -> command.setTxn(request), true);
-        Command.Builder asked = Tenant.current().route().command().setTxn(request);
-        Command command = checked(asked, refusal, request.getSerializedSize(), answer);
-        if (command != null) {
-            TxnProposal.propose(command, answer, place());
-        }
+        propose(
+                Tenant.current().route().command().setTxn(request),
+                refusal,
+                request.getSerializedSize(),
+                stream == null
+                        ? wholeAnswer(request, observer)
+                        : answer(observer, stream, command -> command.setTxn(request), true));
+    }
+
+    /// Answers the txn of another service of this node.
+    private CommandAnswer<TxnResponse> wholeAnswer(
+            TxnRequest request, StreamObserver<TxnResponse> observer) {
+        Reply<TxnResponse> reply = new Reply<>(observer);
+        PacedRead.Where where = place();
+        Command command = Command.newBuilder().setTxn(request).build();
+        return new CommandAnswer<>(
+                reply, reply::ok, before -> WholeTxnResponse.send(command, before, where, reply));
     }
 
     @Override
@@ -371,9 +389,43 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             int encodedBytes,
             CommandAnswer<?> answer) {
         Command checked = checked(command, refusal, encodedBytes, answer);
-        if (checked != null) {
-            node.proposer().propose(checked, answer);
+        if (checked == null) {
+            return;
         }
+        TxnRequest txn = asTxn(checked);
+        if (txn == null || !isHeavy(txn)) {
+            node.proposer().propose(checked, answer);
+            return;
+        }
+        PacedRead.Where where = place();
+        heavyWrites
+                .computeIfAbsent(
+                        where.keyspace(),
+                        _ -> new HeavyWrites(workLimits, limits.timeout(), where.lane()))
+                .propose(checked, txn, answer, where);
+    }
+
+    /// Returns a write as a txn, or null if its size alone bounds its work.
+    private static @Nullable TxnRequest asTxn(Command command) {
+        if (command.hasTxn()) {
+            return command.getTxn();
+        }
+        if (command.getPut().getIgnoreValue()) {
+            return txnOf(RequestOp.newBuilder().setRequestPut(command.getPut()));
+        }
+        return command.getDeleteRange().getRangeEnd().isEmpty()
+                ? null
+                : txnOf(RequestOp.newBuilder().setRequestDeleteRange(command.getDeleteRange()));
+    }
+
+    private static TxnRequest txnOf(RequestOp.Builder operation) {
+        return TxnRequest.newBuilder().addSuccess(operation).build();
+    }
+
+    private boolean isHeavy(TxnRequest txn) {
+        TxnWork work = new TxnWork(txn);
+        return workLimits.needsEstimate(work)
+                || (work.dependsOnData() && !new KeptValues(txn).areFew(limits.requestBytes()));
     }
 
     /// The command as it may go into the log, or null if it may not: then that is answered.

@@ -41,7 +41,7 @@ public final class KeyRange {
     }
 
     /// The `current` keys from `lower` to below `upper`.
-    static KeyRange between(byte[] lower, byte[] upper) {
+    public static KeyRange between(byte[] lower, byte[] upper) {
         return new KeyRange(lower, upper);
     }
 

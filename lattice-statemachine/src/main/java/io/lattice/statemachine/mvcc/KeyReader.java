@@ -25,6 +25,11 @@ public interface KeyReader {
     /// Hands the records that live at a main revision to the sink, in key order, until it has enough.
     void scan(KeyRange range, long revision, Sink sink);
 
+    /// Scans the newest records for a caller that needs only their headers: values may be missing.
+    default void scanHeaders(KeyRange range, Sink sink) {
+        scan(range, revision(), sink);
+    }
+
     /// The exact number of keys that live at a main revision.
     long count(KeyRange range, long revision);
 

@@ -384,6 +384,11 @@ public final class ReadView implements AutoCloseable {
         }
 
         @Override
+        public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
+            var _ = visible.scan(range, VisibleKeys.LATEST, _ -> {}, sink);
+        }
+
+        @Override
         public long count(KeyRange range, long revision) {
             if (range.isSingle()) {
                 return get(range.lower(), revision) == null ? 0 : 1;
@@ -414,6 +419,11 @@ public final class ReadView implements AutoCloseable {
 
         @Override
         public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
+            throw new NotInMemoryException();
+        }
+
+        @Override
+        public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
             throw new NotInMemoryException();
         }
 

@@ -20,7 +20,7 @@ public final class WriteTxn implements KeyReader {
     private static final int TOGETHER_MIN = 16;
 
     /// Deletions at once of which those who watch are told while they are applied. Of more they read the history.
-    private static final int TOLD_MAX = 10_000;
+    public static final int TOLD_MAX = 10_000;
 
     /// The same for the keys of a lease, which may lie anywhere: everybody would have to read the history.
     private static final int TOLD_ATTACHED_MAX = 100_000;
@@ -90,6 +90,11 @@ public final class WriteTxn implements KeyReader {
     @Override
     public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
         overlay.scan(range, atMost(revision), null, sink);
+    }
+
+    @Override
+    public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
+        overlay.scan(range, VisibleKeys.LATEST, _ -> {}, sink);
     }
 
     @Override

@@ -12,12 +12,16 @@ public final class AnswerRoom {
 
     private static final long ENTRY_BYTES_MAX = 16 << 20;
 
+    /// Keys that one command's response may scan here, which takes about a millisecond.
+    private static final int COMMAND_KEYS_MAX = 2_000;
+
+    private int scannedKeys;
     private long taken;
     private long takenBefore;
     private boolean exceeded;
 
     /// Takes room for a key; false if there isn't enough. Then the command's answer is given up.
-    boolean take(long bytes) {
+    private boolean take(long bytes) {
         long after = taken + bytes;
         exceeded |= after > ENTRY_BYTES_MAX || after - takenBefore > COMMAND_BYTES_MAX;
         taken = exceeded ? taken : after;
@@ -30,6 +34,7 @@ public final class AnswerRoom {
         taken = was ? takenBefore : taken;
         takenBefore = taken;
         exceeded = false;
+        scannedKeys = 0;
         return was;
     }
 
@@ -51,11 +56,16 @@ public final class AnswerRoom {
 
         @Override
         public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
+            if (exceeded) {
+                return;
+            }
             super.scan(
                     range,
                     revision,
-                    (key, record) ->
-                            take(key.length + (long) record.length) && sink.accept(key, record));
+                    (key, record) -> {
+                        exceeded |= !range.isSingle() && ++scannedKeys > COMMAND_KEYS_MAX;
+                        return take(key.length + (long) record.length) && sink.accept(key, record);
+                    });
         }
 
         @Override

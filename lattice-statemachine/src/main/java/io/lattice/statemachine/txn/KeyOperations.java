@@ -38,15 +38,17 @@ public final class KeyOperations {
             AnswerRoom room) {
         byte[] key = KeyCodec.current(txn.keyspace(), request.getKey());
         boolean ignores = request.getIgnoreValue() || request.getIgnoreLease();
-        boolean wantsValue = request.getIgnoreValue() || (request.getPrevKv() && response != null);
-        byte[] previous =
-                wantsValue ? txn.get(key, txn.revision()) : ignores ? txn.header(key) : null;
-        if (ignores && previous == null) {
+        byte[] header = ignores ? txn.header(key) : null;
+        if (ignores && header == null) {
             return Refusal.KEY_NOT_FOUND;
         }
+        byte[] previous =
+                request.getPrevKv() && response != null
+                        ? room.bound(txn).get(key, txn.revision())
+                        : null;
         long lease =
-                request.getIgnoreLease() && previous != null
-                        ? RecordCodec.lease(previous)
+                request.getIgnoreLease() && header != null
+                        ? RecordCodec.lease(header)
                         : request.getLease();
         if (request.getIgnoreValue()) {
             txn.putUnchangedValue(key, lease);
@@ -55,7 +57,7 @@ public final class KeyOperations {
         }
         if (response != null) {
             response.setHeader(headers.at(txn.revision()));
-            if (request.getPrevKv() && previous != null && room.take(previous.length)) {
+            if (previous != null) {
                 response.setPrevKv(RecordCodec.toKeyValue(key, previous));
             }
         }

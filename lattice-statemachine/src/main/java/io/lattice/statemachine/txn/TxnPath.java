@@ -15,7 +15,11 @@ import java.util.List;
 public record TxnPath(boolean succeeded, List<RequestOp> operations, List<TxnPath> nested) {
     /// Chooses it in the state right before the transaction.
     public static TxnPath choose(KeyReader reader, TxnRequest request) {
-        boolean succeeded = Compares.allHold(reader, request.getCompareList());
+        return choose(new Compares(reader, request), request);
+    }
+
+    private static TxnPath choose(Compares compares, TxnRequest request) {
+        boolean succeeded = compares.allHold(request.getCompareList());
         List<RequestOp> operations =
                 succeeded ? request.getSuccessList() : request.getFailureList();
         List<TxnPath> nested = List.of();
@@ -24,7 +28,7 @@ public record TxnPath(boolean succeeded, List<RequestOp> operations, List<TxnPat
                 if (nested.isEmpty()) {
                     nested = new ArrayList<>();
                 }
-                nested.add(choose(reader, operation.getRequestTxn()));
+                nested.add(choose(compares, operation.getRequestTxn()));
             }
         }
         return new TxnPath(succeeded, operations, nested);

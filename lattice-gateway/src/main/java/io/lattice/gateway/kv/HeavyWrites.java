@@ -1,0 +1,299 @@
+package io.lattice.gateway.kv;
+
+import io.github.bucket4j.Bucket;
+import io.grpc.Status;
+import io.lattice.gateway.raft.write.ProposalFailure;
+import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.gateway.rpc.CommandAnswer;
+import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.TxnRequest;
+import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.Requester;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.query.KeptValues;
+import io.lattice.statemachine.txn.Outcome;
+import io.lattice.statemachine.txn.Permissions;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
+import io.lattice.statemachine.txn.TxnWork;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Proposes those writes of one tenant that may take long to apply, within the [WorkLimits].
+///
+/// A write waits until little of the tenant's work is in flight, so that a log entry never has much
+/// of it. Only then is the write estimated, against a state that is close to the one it will meet.
+/// A write above the limit is refused. A large one is paced: it steps aside until the tenant's rate
+/// covers it, and is estimated again.
+///
+/// Thread-safe. Estimates run on the tenant's scan threads, one at a time.
+final class HeavyWrites {
+    /// A write that would have to wait longer for the tenant's rate is refused.
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(15);
+
+    /// Limit on the heap that waiting writes hold. Further writes are refused.
+    private static final long WAITING_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
+
+    private static final int OPERATION_BYTES = 128;
+    private static final int CALL_BYTES = 2 << 10;
+
+    /// Four times the usual cost of a unit, so that a slow or cold node does not refuse too early.
+    private static final long UNIT_NANOS = 2_000;
+
+    private final WorkLimits limits;
+    private final Duration timeout;
+    private final Executor lane;
+
+    // Guarded by this.
+    private final ArrayDeque<Write> waiting = new ArrayDeque<>();
+    private long waitingBytes;
+    private long inFlight;
+    private boolean estimating;
+
+    /// Used by the one estimate that runs. Null until a write is paced.
+    private @Nullable Bucket rate;
+
+    /// @param timeout how long a write may wait, apart from its pauses
+    /// @param lane the tenant's scan threads
+    HeavyWrites(WorkLimits limits, Duration timeout, Executor lane) {
+        this.limits = limits;
+        this.timeout = timeout;
+        this.lane = lane;
+    }
+
+    /// Proposes a command or refuses it; `answer` learns which.
+    ///
+    /// @param txn the command's request, as a transaction
+    void propose(Command command, TxnRequest txn, CommandAnswer<?> answer, PacedRead.Where where) {
+        Write write = new Write(command, txn, answer, where);
+        boolean fits;
+        synchronized (this) {
+            fits = waitingBytes == 0 || waitingBytes + write.bytes <= WAITING_BYTES_MAX;
+            if (fits) {
+                waitingBytes += write.bytes;
+                waiting.addLast(write);
+            }
+        }
+        if (fits) {
+            advance();
+        } else {
+            answer.failed(ProposalFailure.TOO_MANY_REQUESTS);
+        }
+    }
+
+    /// Starts the next estimate if one is due.
+    private void advance() {
+        long inFlightMax = limits.inFlightMax();
+        Write next;
+        synchronized (this) {
+            if (estimating || waiting.isEmpty() || inFlight >= inFlightMax) {
+                return;
+            }
+            estimating = true;
+            next = waiting.removeFirst();
+        }
+        try {
+            lane.execute(() -> decide(next));
+        } catch (RejectedExecutionException e) {
+            List<Write> all;
+            synchronized (this) {
+                waiting.addFirst(next);
+                all = List.copyOf(waiting);
+                waiting.clear();
+                estimating = false;
+            }
+            all.forEach(write -> write.refuse(ErrorMapper.status(e)));
+        }
+    }
+
+    private void decide(Write write) {
+        try {
+            if (!write.answer.reply().isWanted() || System.nanoTime() - write.deadlineNanos > 0) {
+                write.refuse(ErrorMapper.status(ProposalFailure.TIMED_OUT));
+            } else {
+                admit(write, write.estimate());
+            }
+        } catch (RuntimeException e) {
+            write.refuse(ErrorMapper.status(e));
+        } finally {
+            synchronized (this) {
+                estimating = false;
+            }
+            advance();
+        }
+    }
+
+    private void admit(Write write, long units) {
+        if (units > limits.writeMax()) {
+            write.refuse(tooMuch(units));
+            return;
+        }
+        long unpaid = units - write.paidUnits;
+        long perSecond = limits.perSecond();
+        if (unpaid <= WorkLimits.SMALL_MAX || perSecond == 0) {
+            write.send(units);
+            return;
+        }
+        Bucket bucket = rate(perSecond);
+        if (bucket.estimateAbilityToConsume(unpaid).getNanosToWaitForRefill()
+                > PAUSE_MAX.toNanos()) {
+            write.refuse(tooFast(units, perSecond));
+            return;
+        }
+        write.paidUnits = units;
+        long pauseNanos = bucket.consumeIgnoringRateLimits(unpaid);
+        if (pauseNanos == 0) {
+            write.send(units);
+        } else {
+            write.pause(pauseNanos);
+        }
+    }
+
+    /// A tenant that has rested may send one write of the largest size at once.
+    private Bucket rate(long perSecond) {
+        if (rate == null) {
+            rate =
+                    Bucket.builder()
+                            .addLimit(limit ->
+                                    limit.capacity(limits.writeMax())
+                                            .refillGreedy(perSecond, Duration.ofSeconds(1)))
+                            .withNanosecondPrecision()
+                            .build();
+        }
+        return rate;
+    }
+
+    private Status tooMuch(long units) {
+        return Status.INVALID_ARGUMENT.withDescription(
+                String.format(
+                        Locale.ROOT,
+                        "lattice: request is too much work to apply: found at least %d units (keys"
+                                + " scanned, KiB read), allowed %d (limits.txn_work); split it or"
+                                + " narrow its ranges",
+                        units,
+                        limits.writeMax()));
+    }
+
+    private static Status tooFast(long units, long perSecond) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(
+                String.format(
+                        Locale.ROOT,
+                        "lattice: too many large writes: this one has %d units of work and would"
+                                + " wait over %d s, allowed %d units per second"
+                                + " (limits.txn_work_per_second)",
+                        units,
+                        PAUSE_MAX.toSeconds(),
+                        perSecond));
+    }
+
+    /// A write from its arrival to its outcome. Used by one thread at a time.
+    private final class Write implements Proposer.Completion {
+        private final Command command;
+        private final TxnRequest txn;
+        private final TxnWork work;
+        private final CommandAnswer<?> answer;
+        private final PacedRead.Where where;
+        private final long bytes;
+        private long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        private long paidUnits;
+        private long sentUnits;
+
+        Write(Command command, TxnRequest txn, CommandAnswer<?> answer, PacedRead.Where where) {
+            this.command = command;
+            this.txn = txn;
+            this.work = new TxnWork(txn);
+            this.answer = answer;
+            this.where = where;
+            this.bytes =
+                    CALL_BYTES
+                            + command.getSerializedSize()
+                            + (long) work.operations() * OPERATION_BYTES;
+        }
+
+        /// @throws RefusalException if the write would store more than nodes have memory for
+        long estimate() {
+            int keyspace = where.keyspace();
+            try (ReadView view = where.node().store().view()) {
+                if (!isPermitted(view)) {
+                    // Applying refuses it. An estimate would reveal something about the keys.
+                    return work.fixedUnits();
+                }
+                KeptValues kept = new KeptValues(txn);
+                if (!kept.areFew(where.recordBytesMax()) && !kept.fit(view, keyspace)) {
+                    throw new RefusalException(Refusal.REQUEST_TOO_LARGE);
+                }
+                ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+                long beganNanos = threads.getCurrentThreadCpuTime();
+                return work.estimate(
+                        view.keyspace(keyspace),
+                        limits.writeMax(),
+                        () -> (threads.getCurrentThreadCpuTime() - beganNanos) / UNIT_NANOS);
+            }
+        }
+
+        private boolean isPermitted(ReadView view) {
+            AuthState auth = view.auth(where.keyspace());
+            Requester requester =
+                    new Requester(
+                            command.getRequester().getName(),
+                            command.getRequester().getAuthRevision());
+            return new Permissions(auth, requester).txn(txn, (_, _) -> true) == null;
+        }
+
+        void pause(long nanos) {
+            deadlineNanos += nanos;
+            CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
+                    .execute(() -> {
+                        synchronized (HeavyWrites.this) {
+                            waiting.addFirst(this);
+                        }
+                        advance();
+                    });
+        }
+
+        void send(long units) {
+            sentUnits = units;
+            synchronized (HeavyWrites.this) {
+                waitingBytes -= bytes;
+                inFlight += units;
+            }
+            where.node().proposer().propose(command, this);
+        }
+
+        void refuse(Status status) {
+            synchronized (HeavyWrites.this) {
+                waitingBytes -= bytes;
+            }
+            answer.reply().fail(status);
+        }
+
+        @Override
+        public void done(Outcome outcome) {
+            landed();
+            answer.done(outcome);
+        }
+
+        @Override
+        public void failed(ProposalFailure failure) {
+            landed();
+            answer.failed(failure);
+        }
+
+        private void landed() {
+            synchronized (HeavyWrites.this) {
+                inFlight -= sentUnits;
+            }
+            advance();
+        }
+    }
+}

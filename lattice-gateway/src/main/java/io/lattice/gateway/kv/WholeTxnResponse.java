@@ -1,0 +1,44 @@
+package io.lattice.gateway.kv;
+
+import com.google.protobuf.ByteString;
+import io.lattice.gateway.rpc.Reply;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.TxnResponse;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.query.AnswerPart;
+import io.lattice.statemachine.query.LongAnswer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/// Builds the response of a transaction that was applied without one, for another service of this
+/// node. Such a response is small even if it takes a long scan, like the first waiter of a lock.
+final class WholeTxnResponse {
+    private WholeTxnResponse() {}
+
+    /// Builds the response on a scan thread and sends it.
+    ///
+    /// @param before the newest revision before the transaction
+    static void send(
+            Command command, long before, PacedRead.Where where, Reply<TxnResponse> reply) {
+        where.lane().execute(() -> reply.guard(() -> reply.ok(build(command, before, where))));
+    }
+
+    private static TxnResponse build(Command command, long before, PacedRead.Where where) {
+        try (ReadView view = where.node().store().view()) {
+            long sortBytes = where.reads().sortBytes();
+            LongAnswer answer =
+                    where.query(view)
+                            .applied(where.keyspace(), command, before, sortBytes, () -> false);
+            ByteString.Output encoded = ByteString.newOutput();
+            PartWriter writer = new ProtobufParts(encoded);
+            for (AnswerPart part = answer.next(PacedRead.PART_BYTES);
+                    part != null;
+                    part = answer.next(PacedRead.PART_BYTES)) {
+                writer.write(part);
+            }
+            return TxnResponse.parseFrom(encoded.toByteString());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

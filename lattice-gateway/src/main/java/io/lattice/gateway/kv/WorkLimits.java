@@ -1,0 +1,63 @@
+package io.lattice.gateway.kv;
+
+import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.statemachine.txn.TxnWork;
+
+/// Bounds on the work of writes, in the units of [TxnWork]. One thread applies the writes of all
+/// tenants of a group, so the bounds are tight where tenants share it. A tenant that is alone is
+/// only kept from stalling the group.
+final class WorkLimits {
+    /// About 0.1 s of applying.
+    private static final long SHARED_MAX = 250_000;
+
+    /// Several seconds of applying, and far less than the minute after which a node gives up.
+    private static final long ALONE_MAX = 10_000_000;
+
+    /// About 2 ms of applying. A transaction with 128 compares and 128 puts in each branch fits.
+    static final long SMALL_MAX = 4_000;
+
+    /// Transactions with at most this many operations on single keys are never estimated.
+    private static final int FEW_OPERATIONS = 8;
+
+    private static final int FEW_OPERATIONS_ALONE = 512;
+
+    private final RequestLimits limits;
+
+    WorkLimits(RequestLimits limits) {
+        this.limits = limits;
+    }
+
+    /// Returns whether a write has to be estimated before it is proposed.
+    boolean needsEstimate(TxnWork work) {
+        boolean few = work.operations() <= FEW_OPERATIONS;
+        if (few && !work.dependsOnData()) {
+            return false;
+        }
+        if (limits.txnWork() > 0 || isShared()) {
+            return true;
+        }
+        return work.dependsOnData() ? !few : work.operations() > FEW_OPERATIONS_ALONE;
+    }
+
+    /// Returns the most work that one write may take.
+    long writeMax() {
+        if (limits.txnWork() > 0) {
+            return limits.txnWork();
+        }
+        return isShared() ? SHARED_MAX : ALONE_MAX;
+    }
+
+    /// Returns the work in flight at which a tenant's further writes wait.
+    long inFlightMax() {
+        return isShared() ? SMALL_MAX : SHARED_MAX;
+    }
+
+    /// Returns the work per second of a tenant's writes above [#SMALL_MAX], 0 for no limit.
+    long perSecond() {
+        return isShared() ? limits.txnWorkPerSecond() : 0;
+    }
+
+    private boolean isShared() {
+        return limits.sharedGroup().getAsBoolean();
+    }
+}
