@@ -4,10 +4,12 @@ import io.grpc.Attributes;
 import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
+import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.config.BrowserAccess;
 import io.lattice.gateway.connections.ConnectionCount;
 import io.lattice.gateway.security.CertificateRequired;
@@ -21,8 +23,11 @@ import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The client port: gRPC, the JSON gateway and the endpoints for health and version, on one address or more, with TLS or in plain
@@ -34,6 +39,7 @@ public final class ClientPort {
 
     private final Server server;
     private final Connections connections;
+    private final RequestMemory memory;
     private final ClientLoops loops;
 
     /// Where the port listens.
@@ -71,6 +77,7 @@ public final class ClientPort {
         private final Endpoints endpoints;
         private final UnaryMethods fastPath;
         private final List<ServerTransportFilter> filters;
+        private final Set<String> clientStreams;
         private volatile boolean stopping;
 
         Connections(
@@ -78,7 +85,8 @@ public final class ClientPort {
                 Limits limits,
                 Endpoints endpoints,
                 UnaryMethods fastPath,
-                List<ServerTransportFilter> filters) {
+                List<ServerTransportFilter> filters,
+                Set<String> clientStreams) {
             this.listeners = listeners;
             this.limits = limits;
             this.count =
@@ -87,6 +95,7 @@ public final class ClientPort {
             this.endpoints = endpoints;
             this.fastPath = fastPath;
             this.filters = List.copyOf(filters);
+            this.clientStreams = clientStreams;
         }
 
         Listeners listeners() {
@@ -109,6 +118,11 @@ public final class ClientPort {
             return fastPath;
         }
 
+        /// Whether a path is that of a gRPC method whose client sends any number of messages.
+        boolean isClientStream(@Nullable CharSequence path) {
+            return path != null && clientStreams.contains(path.toString());
+        }
+
         /// What the filters make of a connection's attributes. gRPC does the same for its own.
         Attributes ready(Attributes transport) {
             Attributes settled = transport;
@@ -128,7 +142,9 @@ public final class ClientPort {
         }
     }
 
-    private ClientPort(Server server, Connections connections, ClientLoops loops) {
+    private ClientPort(
+            Server server, Connections connections, RequestMemory memory, ClientLoops loops) {
+        this.memory = memory;
         this.server = server;
         this.connections = connections;
         this.loops = loops;
@@ -177,7 +193,17 @@ public final class ClientPort {
                         guarded.stream().filter(ClientPort::isKv).toList(),
                         tracers,
                         limits.messageBytes());
-        Connections connections = new Connections(listeners, limits, endpoints, fastPath, filters);
+        RequestMemory memory = new RequestMemory(limits.memoryBytes());
+        List<ServerTransportFilter> allFilters =
+                Stream.concat(filters.stream(), Stream.of(memory)).toList();
+        Connections connections =
+                new Connections(
+                        listeners,
+                        limits,
+                        endpoints,
+                        fastPath,
+                        allFilters,
+                        clientStreams(services));
         NettyServerBuilder builder =
                 NettyServerBuilder.forAddress(listeners.addresses().getFirst())
                         .directExecutor()
@@ -197,16 +223,25 @@ public final class ClientPort {
                         .addServices(guarded);
         listeners.addresses().stream().skip(1).forEach(builder::addListenAddress);
         listeners.plain().forEach(builder::addListenAddress);
-        filters.forEach(builder::addTransportFilter);
+        allFilters.forEach(builder::addTransportFilter);
         GrpcTransport.install(
                 builder, tls != null, grpc -> new ProtocolDetector(connections, grpc));
         ClientLoops loops = ClientLoops.install(builder);
         try {
-            return new ClientPort(builder.build().start(), connections, loops);
+            return new ClientPort(builder.build().start(), connections, memory, loops);
         } catch (IOException e) {
             loops.shutdown();
             throw e;
         }
+    }
+
+    private static Set<String> clientStreams(List<ServerServiceDefinition> services) {
+        return services.stream()
+                .flatMap(service -> service.getMethods().stream())
+                .map(ServerMethodDefinition::getMethodDescriptor)
+                .filter(method -> !method.getType().clientSendsOneMessage())
+                .map(method -> "/" + method.getFullMethodName())
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     private static boolean isKv(ServerServiceDefinition service) {
@@ -225,6 +260,11 @@ public final class ClientPort {
     /// Connections that are open, of all protocols.
     public int openConnections() {
         return connections.count().open();
+    }
+
+    /// Bytes that requests hold, of all connections.
+    long requestBytes() {
+        return memory.heldBytes();
     }
 
     /// Takes no new connections and calls; those under way go on.

@@ -35,10 +35,18 @@ record Endpoints(
     private static final HttpReply FAILED =
             HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error\n");
 
-    /// Whether the request is to be served from its head on, and its body in pieces.
+    /// Whether the request is a call, which is served from its head on and gets its body in pieces.
+    /// The body of any other request is discarded.
     ///
     /// @throws IllegalArgumentException as [HttpExchange#target]
     boolean takesPieces(HttpMethod method, String uri) {
+        return HttpMethod.POST.equals(method) && gateway.isCall(HttpExchange.target(uri).path());
+    }
+
+    /// Whether the request is a call whose body is a stream of requests, of any length.
+    ///
+    /// @throws IllegalArgumentException as [HttpExchange#target]
+    boolean streamsRequests(HttpMethod method, String uri) {
         return HttpMethod.POST.equals(method)
                 && gateway.streamsRequests(HttpExchange.target(uri).path());
     }

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 /// Uses what grpc-java keeps internal: how a connection of its listener is handed to its HTTP/2, or taken
 /// away from it. `ClientPortTest` fails if another version of grpc-java works differently.
 final class GrpcTransport {
-    private static final Method WRITE_QUEUE = internal("NettyServerHandler", "getWriteQueue");
-    private static final Method SCHEDULE_FLUSH = internal("WriteQueue", "scheduleFlush");
+    private static final Method WRITE_QUEUE = internal(type("NettyServerHandler"), "getWriteQueue");
+    private static final Method SCHEDULE_FLUSH =
+            internal(WRITE_QUEUE.getReturnType(), "scheduleFlush");
 
     private GrpcTransport() {}
 
@@ -101,9 +102,17 @@ final class GrpcTransport {
         }
     }
 
-    private static Method internal(String type, String name) {
+    private static Class<?> type(String name) {
         try {
-            Method method = Class.forName("io.grpc.netty." + type).getDeclaredMethod(name);
+            return Class.forName("io.grpc.netty." + name);
+        } catch (ClassNotFoundException e) {
+            throw new IllegalStateException("another version of grpc-netty: no " + name, e);
+        }
+    }
+
+    private static Method internal(Class<?> type, String name) {
+        try {
+            Method method = type.getDeclaredMethod(name);
             method.setAccessible(true);
             return method;
         } catch (ReflectiveOperationException e) {

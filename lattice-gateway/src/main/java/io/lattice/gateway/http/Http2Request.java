@@ -1,6 +1,9 @@
 package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
+import io.grpc.Status;
+import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.wire.PromptResets;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,7 +28,8 @@ import org.slf4j.LoggerFactory;
 /// A stream of HTTP/2 with a request for the port's endpoints. A stream that misbehaves is reset, and others of its connection
 /// stay. Belongs to the connection's event loop.
 ///
-/// Of a body that is taken in pieces no more is kept than HTTP/2's window for the stream.
+/// Of a call's body, no more is kept here than HTTP/2's window for the stream. The body of any other
+/// request is discarded. The head counts against the [RequestMemory] while the stream is open.
 final class Http2Request implements HttpStream {
     private static final Logger LOG = LoggerFactory.getLogger(Http2Request.class);
 
@@ -40,6 +44,9 @@ final class Http2Request implements HttpStream {
     private final Attributes attributes;
     private final RequestBody body;
     private final HttpHeaders headers;
+    private final RequestMemory.Claim memory;
+    private final long headBytes;
+    private long discardedBytes;
     private @Nullable HttpExchange exchange;
     private final Deadline deadline = new Deadline();
     private boolean inPieces;
@@ -73,6 +80,8 @@ final class Http2Request implements HttpStream {
         this.attributes = requests.attributes(ctx);
         this.body = new RequestBody(ctx.alloc());
         this.headers = headers(head);
+        this.memory = RequestMemory.claim(attributes, headers.get(TenantAdmission.TENANT.name()));
+        this.headBytes = requests.countedBytes(head);
     }
 
     private static HttpHeaders headers(Http2Headers head) {
@@ -115,8 +124,13 @@ final class Http2Request implements HttpStream {
     /// The head is there.
     void begin(boolean end) {
         complete = end;
+        if (!claimMemory()) {
+            return;
+        }
+        boolean endless;
         try {
             inPieces = requests.port().endpoints().takesPieces(method, uri);
+            endless = requests.port().endpoints().streamsRequests(method, uri);
         } catch (IllegalArgumentException e) {
             refuse(HttpReply.unreadable(e));
             return;
@@ -131,13 +145,14 @@ final class Http2Request implements HttpStream {
                                     .writeHeaders(
                                             ctx, stream.id(), goOn, 0, false, ctx.newPromise()));
         }
+        if (!end && !endless) {
+            deadline.set(loop(), limits().body(), () -> reset(Http2Error.CANCEL));
+        }
         if (inPieces) {
-            exchange = HttpExchange.inPieces(this, method, uri, headers);
+            exchange = new HttpExchange(this, method, uri, headers);
             requests.port().endpoints().serve(exchange);
         } else if (end) {
             serve();
-        } else {
-            deadline.set(loop(), limits().body(), () -> reset(Http2Error.CANCEL));
         }
     }
 
@@ -148,13 +163,14 @@ final class Http2Request implements HttpStream {
         int length = data.readableBytes();
         complete = end;
         if (!inPieces) {
-            add(data);
+            discard(length);
         } else if (exchange != null && !gone) {
             if (asked && body.size() == 0) {
                 pass(data);
             } else {
                 body.add(data);
                 length = 0;
+                var _ = claimMemory();
             }
         }
         if (end) {
@@ -163,18 +179,20 @@ final class Http2Request implements HttpStream {
         return length;
     }
 
-    private void add(ByteBuf data) {
-        int length = data.readableBytes();
-        if (refused || gone || length == 0) {
-            return;
-        }
-        if (body.size() + length > limits().bodyBytes()) {
-            refuse(RequestBody.tooLarge(limits().bodyBytes()));
-        } else if (!requests.keep(length)) {
-            requests.keep(-length);
+    /// Claims memory for what is kept, or resets the stream and returns false. A response would keep
+    /// the stream open for as long as the client does not read it.
+    private boolean claimMemory() {
+        Status full = gone ? null : memory.resize(headBytes + body.size());
+        if (full != null) {
             reset(Http2Error.ENHANCE_YOUR_CALM);
-        } else {
-            body.add(data);
+        }
+        return full == null;
+    }
+
+    private void discard(int length) {
+        discardedBytes += length;
+        if (!refused && !gone && discardedBytes > limits().bodyBytes()) {
+            refuse(RequestBody.tooLarge(limits().bodyBytes()));
         }
     }
 
@@ -194,6 +212,7 @@ final class Http2Request implements HttpStream {
         asked = true;
         if (body.size() > 0) {
             byte[] piece = body.take();
+            var _ = claimMemory();
             pass(Unpooled.wrappedBuffer(piece));
             taken(piece.length);
         }
@@ -218,6 +237,7 @@ final class Http2Request implements HttpStream {
     /// The client sends nothing further.
     void bodyEnd() {
         complete = true;
+        deadline.clear();
         if (inPieces) {
             passEnd();
         } else if (!refused && !gone) {
@@ -234,24 +254,15 @@ final class Http2Request implements HttpStream {
     }
 
     private void serve() {
-        deadline.clear();
-        requests.keep(-body.size());
         HttpExchange served;
         try {
-            served = HttpExchange.complete(this, method, uri, headers, body.take());
+            served = new HttpExchange(this, method, uri, headers);
         } catch (IllegalArgumentException e) {
             refuse(HttpReply.unreadable(e));
             return;
         }
         exchange = served;
         requests.port().endpoints().serve(served);
-    }
-
-    private void freeBody() {
-        if (!inPieces) {
-            requests.keep(-body.size());
-        }
-        body.release();
     }
 
     private void reset(Http2Error error) {
@@ -264,7 +275,6 @@ final class Http2Request implements HttpStream {
     /// Answers something that never became a request; what else comes of it is thrown away.
     private void refuse(HttpReply reply) {
         deadline.clear();
-        freeBody();
         refused = true;
         var _ = write(reply, Map.of());
     }
@@ -378,7 +388,8 @@ final class Http2Request implements HttpStream {
     void closed() {
         gone = true;
         deadline.clear();
-        freeBody();
+        body.release();
+        memory.release();
         HttpExchange left = exchange;
         exchange = null;
         if (left != null) {

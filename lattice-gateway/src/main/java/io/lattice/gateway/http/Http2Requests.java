@@ -1,11 +1,16 @@
 package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
+import io.grpc.Status;
+import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.wire.PromptResets;
 import io.lattice.gateway.wire.StreamControl;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
@@ -31,9 +36,9 @@ import org.slf4j.LoggerFactory;
 final class Http2Requests extends Http2FrameListenerDecorator {
     private static final Logger LOG = LoggerFactory.getLogger(Http2Requests.class);
     private static final AsciiString GRPC = AsciiString.cached("application/grpc");
-
-    /// Bodies that aren't complete, in multiples of the largest one: a client with many streams can't have more kept.
-    private static final int BODIES_MAX = 4;
+    private static final AsciiString TENANT = AsciiString.cached(TenantAdmission.TENANT.name());
+    private static final Status TOO_SLOW =
+            Status.DEADLINE_EXCEEDED.withDescription("lattice: request body timed out");
 
     private final ClientPort.Connections port;
     private final Http2ConnectionHandler http2;
@@ -42,8 +47,10 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     /// Those of the endpoints; of gRPC's streams none.
     private final IntObjectMap<Http2Request> open = new IntObjectHashMap<>(4);
 
+    /// The calls of gRPC whose clients are still sending.
+    private final IntObjectMap<GrpcRequest> arriving = new IntObjectHashMap<>(4);
+
     private @Nullable Attributes attributes;
-    private long bodyBytes;
 
     /// Of the stream whose call gRPC is just beginning; null in between.
     private @Nullable ChannelHandlerContext beginningContext;
@@ -93,13 +100,9 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         return known;
     }
 
-    /// Counts what is kept of bodies that aren't complete.
-    ///
-    /// @param bytes more, or fewer if negative
-    /// @return whether that may be
-    boolean keep(int bytes) {
-        bodyBytes += bytes;
-        return bodyBytes <= (long) BODIES_MAX * port.limits().bodyBytes();
+    /// Returns the memory that the head of a new stream has to claim.
+    long countedBytes(Http2Headers head) {
+        return HeadSize.counted(HeadSize.of(head), http2.connection().numActiveStreams());
     }
 
     /// The first frame of a connection.
@@ -131,6 +134,9 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         }
         CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null && AsciiString.regionMatches(type, true, 0, GRPC, 0, GRPC.length())) {
+            if (!endStream && !admit(ctx, streamId, headers)) {
+                return;
+            }
             beginningContext = ctx;
             beginningStream = streamId;
             super.onHeadersRead(
@@ -201,14 +207,90 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
         Http2Request request = open.isEmpty() ? null : open.get(streamId);
-        return request == null
-                ? super.onDataRead(ctx, streamId, data, padding, endOfStream)
-                : padding + request.data(data, endOfStream);
+        if (request != null) {
+            return padding + request.data(data, endOfStream);
+        }
+        GrpcRequest call = arriving.get(streamId);
+        if (call == null || endOfStream) {
+            arrived(streamId);
+            return super.onDataRead(ctx, streamId, data, padding, endOfStream);
+        }
+        call.add(data);
+        Status full = call.claim();
+        if (full != null) {
+            refuse(ctx, streamId, full);
+            return padding + data.readableBytes();
+        }
+        if (call.needsDeadline()) {
+            call.deadline()
+                    .set(
+                            ctx.channel().eventLoop(),
+                            port.limits().body(),
+                            () -> refuse(ctx, streamId, TOO_SLOW));
+        }
+        if (!call.isInMessage()) {
+            return super.onDataRead(ctx, streamId, data, padding, false);
+        }
+        // gRPC keeps the frame, and a small one must not keep the buffer that it was read into.
+        ByteBuf copy = ctx.alloc().directBuffer(data.readableBytes()).writeBytes(data);
+        try {
+            return super.onDataRead(ctx, streamId, copy, padding, false);
+        } finally {
+            copy.release();
+        }
+    }
+
+    /// Claims memory for the head of a call of gRPC, or refuses the call and returns false.
+    private boolean admit(ChannelHandlerContext ctx, int streamId, Http2Headers head) {
+        CharSequence named = head.get(TENANT);
+        GrpcRequest call =
+                new GrpcRequest(
+                        RequestMemory.claim(
+                                attributes(ctx), named == null ? null : named.toString()),
+                        countedBytes(head),
+                        port.isClientStream(head.path()));
+        arrived(streamId);
+        arriving.put(streamId, call);
+        Status full = call.claim();
+        if (full != null) {
+            refuse(ctx, streamId, full);
+        }
+        return full == null;
+    }
+
+    private void arrived(int streamId) {
+        GrpcRequest call = arriving.isEmpty() ? null : arriving.remove(streamId);
+        if (call != null) {
+            call.close();
+        }
+    }
+
+    /// Ends a call of gRPC and closes its stream at once, which frees what gRPC holds of it.
+    ///
+    /// @param status whose description is ASCII and has no percent sign
+    private void refuse(ChannelHandlerContext ctx, int streamId, Status status) {
+        Http2Stream stream = http2.connection().stream(streamId);
+        Http2Error error = Http2Error.ENHANCE_YOUR_CALM;
+        if (stream != null && !stream.isHeadersSent()) {
+            Http2Headers trailers =
+                    new DefaultHttp2Headers()
+                            .status(HttpResponseStatus.OK.codeAsText())
+                            .set(HttpHeaderNames.CONTENT_TYPE, GRPC)
+                            .setInt("grpc-status", status.getCode().value())
+                            .set("grpc-message", String.valueOf(status.getDescription()));
+            var _ =
+                    http2.encoder()
+                            .writeHeaders(ctx, streamId, trailers, 0, true, ctx.newPromise());
+            error = Http2Error.NO_ERROR;
+        }
+        PromptResets.reset(http2, ctx, streamId, error);
+        http2.flush(ctx);
     }
 
     private final class Closings extends Http2ConnectionAdapter {
         @Override
         public void onStreamClosed(Http2Stream stream) {
+            arrived(stream.id());
             Http2Request closed = open.isEmpty() ? null : open.remove(stream.id());
             if (closed != null) {
                 closed.closed();

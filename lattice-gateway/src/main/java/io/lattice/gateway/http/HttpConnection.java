@@ -1,6 +1,8 @@
 package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
+import io.grpc.Status;
+import io.lattice.gateway.admission.RequestMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -31,16 +33,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A connection that speaks HTTP/1.1: puts requests together, one at a time and each within its time and size, hands them to
-/// the port's endpoints and writes their answers. An endpoint that takes the body in pieces gets the request with its head,
-/// and each piece when it asks.
+/// A connection that speaks HTTP/1.1: hands requests to the port's endpoints, one at a time and each
+/// within its time and size, and writes their responses. A call gets its request with the head, and
+/// each piece of the body when it asks. The body of any other request is discarded.
 ///
 /// Belongs to the connection's event loop. While an answer is under way at most one piece of the next request is read, which is
 /// enough to see the client go.
 final class HttpConnection extends TakenConnection {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
 
-    private final RequestBody body;
+    /// For the head of the current request.
+    private final RequestMemory.Claim memory;
+
+    /// The size of a head that is still arriving.
+    private long headBytes;
+
+    /// Whether the codec is waiting for the rest of a head, or for the next one.
+    private boolean inHead = true;
+
+    private long discardedBytes;
 
     /// Read, and not looked at yet.
     private final Queue<HttpObject> ahead = new ArrayDeque<>();
@@ -73,7 +84,7 @@ final class HttpConnection extends TakenConnection {
 
     private HttpConnection(ClientPort.Connections port, Channel channel, Attributes attributes) {
         super(port, channel, attributes);
-        this.body = new RequestBody(channel.alloc());
+        this.memory = RequestMemory.claim(attributes, null);
     }
 
     /// Ends the entrance: puts HTTP/1.1 into its place, and what the entrance has read goes there.
@@ -89,6 +100,7 @@ final class HttpConnection extends TakenConnection {
                 new HttpConnection(
                         port, channel, port.ready(GrpcTransport.attributes(channel, session)));
         channel.closeFuture().addListener(closed -> port.terminated(connection.attributes()));
+        channel.closeFuture().addListener(closed -> connection.memory.release());
         String name = entrance.name();
         ChannelPipeline pipeline = entrance.pipeline();
         pipeline.addAfter(name, null, connection);
@@ -97,6 +109,8 @@ final class HttpConnection extends TakenConnection {
                 null,
                 new HttpServerCodec(
                         new HttpDecoderConfig()
+                                .setHeadersFactory(new BoundedHeaders())
+                                .setTrailersFactory(new BoundedHeaders())
                                 .setMaxInitialLineLength(Limits.HEAD_BYTES_MAX)
                                 .setMaxHeaderSize(Limits.HEAD_BYTES_MAX)));
         pipeline.addAfter(name, null, connection.new FirstBytes());
@@ -145,6 +159,8 @@ final class HttpConnection extends TakenConnection {
             ReferenceCountUtil.release(message);
             return;
         }
+        inHead = piece instanceof LastHttpContent;
+        headBytes = 0;
         if (refused) {
             ReferenceCountUtil.release(piece);
             read();
@@ -179,7 +195,7 @@ final class HttpConnection extends TakenConnection {
                 begin(request);
             }
             if (piece instanceof HttpContent content && head != null) {
-                add(content.content());
+                discard(content.content());
             }
             if (piece instanceof LastHttpContent && head != null) {
                 dispatch(head);
@@ -206,14 +222,20 @@ final class HttpConnection extends TakenConnection {
         keepAlive = HttpUtil.isKeepAlive(request);
         boolean old = request.protocolVersion().compareTo(HttpVersion.HTTP_1_1) < 0;
         version = old ? HttpVersion.HTTP_1_0 : HttpVersion.HTTP_1_1;
+        discardedBytes = 0;
+        if (!claim(request.uri().length() + HeadSize.of(request.headers()))) {
+            return;
+        }
         boolean early;
+        boolean endless;
         try {
             early = port().endpoints().takesPieces(request.method(), request.uri());
+            endless = port().endpoints().streamsRequests(request.method(), request.uri());
         } catch (IllegalArgumentException e) {
             refuse(HttpReply.unreadable(e));
             return;
         }
-        if (!early && HttpUtil.getContentLength(request, 0L) > port().limits().bodyBytes()) {
+        if (!endless && HttpUtil.getContentLength(request, 0L) > port().limits().bodyBytes()) {
             refuse(RequestBody.tooLarge(port().limits().bodyBytes()));
             return;
         }
@@ -225,25 +247,35 @@ final class HttpConnection extends TakenConnection {
                                             HttpResponseStatus.CONTINUE,
                                             Unpooled.EMPTY_BUFFER));
         }
-        if (early) {
+        if (endless) {
             deadline.clear();
+        } else {
+            closeAfter(port().limits().body());
+        }
+        if (early) {
             inPieces = true;
             asked = false;
-            exchange =
-                    HttpExchange.inPieces(this, request.method(), request.uri(), request.headers());
+            exchange = new HttpExchange(this, request.method(), request.uri(), request.headers());
             port().endpoints().serve(exchange);
         } else {
             head = request;
-            closeAfter(port().limits().body());
         }
     }
 
-    private void add(ByteBuf content) {
-        if (body.size() + content.readableBytes() > port().limits().bodyBytes()) {
-            refuse(RequestBody.tooLarge(port().limits().bodyBytes()));
-            return;
+    /// Claims memory for a head, or refuses the request and returns false.
+    private boolean claim(long bytes) {
+        Status full = channel().isActive() ? memory.resize(HeadSize.counted(bytes)) : null;
+        if (full != null) {
+            refuse(JsonStatus.reply(full));
         }
-        body.add(content);
+        return full == null;
+    }
+
+    private void discard(ByteBuf content) {
+        discardedBytes += content.readableBytes();
+        if (discardedBytes > port().limits().bodyBytes()) {
+            refuse(RequestBody.tooLarge(port().limits().bodyBytes()));
+        }
     }
 
     /// A piece of the body of a request that is answered already.
@@ -258,6 +290,9 @@ final class HttpConnection extends TakenConnection {
                 readOn();
             }
             return;
+        }
+        if (last) {
+            deadline.clear();
         }
         if (content.content().isReadable()) {
             asked = false;
@@ -304,9 +339,7 @@ final class HttpConnection extends TakenConnection {
                 toWebSocket(request);
                 return;
             }
-            begun =
-                    HttpExchange.complete(
-                            this, request.method(), request.uri(), request.headers(), body.take());
+            begun = new HttpExchange(this, request.method(), request.uri(), request.headers());
         } catch (IllegalArgumentException e) {
             refuse(HttpReply.unreadable(e));
             return;
@@ -337,7 +370,6 @@ final class HttpConnection extends TakenConnection {
     private void dropAhead() {
         ahead.forEach(ReferenceCountUtil::release);
         ahead.clear();
-        body.release();
     }
 
     @Override
@@ -414,6 +446,7 @@ final class HttpConnection extends TakenConnection {
             return;
         }
         idle = true;
+        memory.release();
         closeAfter(port().limits().idle());
         stalled = !channel().isWritable();
         if (!stalled) {
@@ -458,7 +491,19 @@ final class HttpConnection extends TakenConnection {
                 idle = false;
                 closeAfter(port().limits().handshake());
             }
+            if (refused) {
+                ReferenceCountUtil.release(message);
+                read();
+                return;
+            }
+            // The codec keeps a head both as bytes and as text.
+            long size = message instanceof ByteBuf bytes && inHead ? 2L * bytes.readableBytes() : 0;
+            headBytes += size;
             ctx.fireChannelRead(message);
+            if (headBytes > 0 && exchange == null && !refused && !claim(headBytes)) {
+                // The codec would keep what it has.
+                var _ = ctx().close();
+            }
         }
     }
 }

@@ -11,14 +11,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One request of HTTP, and its answer: either one [#reply], or [#begin], any number of [#chunk] and [#end]. Its body is
-/// complete, or comes in pieces while the answer is under way.
+/// One request of HTTP, and its answer: either one [#reply], or [#begin], any number of [#chunk] and [#end]. The
+/// body of a call comes in pieces, one for each [#more].
 ///
 /// Answers may come from any thread, one after the other; what comes after the client has gone is dropped. The rest belongs to
 /// the connection's event loop.
 final class HttpExchange {
     private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
-    private static final byte[] NOTHING = {};
 
     /// The control character that doesn't stand with the others.
     private static final char DELETE = 0x7F;
@@ -27,8 +26,6 @@ final class HttpExchange {
     private final HttpMethod method;
     private final QueryStringDecoder target;
     private final HttpHeaders headers;
-    private final boolean inPieces;
-    private byte[] body;
     private Map<String, String> extraHeaders = Map.of();
     private Watcher watcher = new Watcher() {};
 
@@ -53,19 +50,12 @@ final class HttpExchange {
         default void gone() {}
     }
 
-    private HttpExchange(
-            HttpStream stream,
-            HttpMethod method,
-            String uri,
-            HttpHeaders headers,
-            boolean inPieces,
-            byte[] body) {
+    /// @throws IllegalArgumentException as [#target]
+    HttpExchange(HttpStream stream, HttpMethod method, String uri, HttpHeaders headers) {
         this.stream = stream;
         this.method = method;
         this.target = target(uri);
         this.headers = headers;
-        this.inPieces = inPieces;
-        this.body = body;
     }
 
     /// Path and query of a request.
@@ -80,22 +70,6 @@ final class HttpExchange {
         var _ = target.path();
         var _ = target.parameters();
         return target;
-    }
-
-    /// A request whose body is there.
-    ///
-    /// @throws IllegalArgumentException as [#target]
-    static HttpExchange complete(
-            HttpStream stream, HttpMethod method, String uri, HttpHeaders headers, byte[] body) {
-        return new HttpExchange(stream, method, uri, headers, false, body);
-    }
-
-    /// A request whose head is there.
-    ///
-    /// @throws IllegalArgumentException as [#target]
-    static HttpExchange inPieces(
-            HttpStream stream, HttpMethod method, String uri, HttpHeaders headers) {
-        return new HttpExchange(stream, method, uri, headers, true, NOTHING);
     }
 
     HttpStream stream() {
@@ -118,18 +92,6 @@ final class HttpExchange {
 
     HttpHeaders headers() {
         return headers;
-    }
-
-    /// Whether the body comes to the watcher, a piece for each [#more].
-    boolean isInPieces() {
-        return inPieces;
-    }
-
-    /// The body, once: a call that lasts doesn't keep it.
-    byte[] takeBody() {
-        byte[] taken = body;
-        body = NOTHING;
-        return taken;
     }
 
     /// Gives the answer headers besides its own, before it begins.

@@ -1,6 +1,6 @@
 package io.lattice.gateway.http;
 
-import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -9,6 +9,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.json.CallHeaders;
 import io.lattice.gateway.json.JsonMethod;
 import io.lattice.gateway.json.JsonValues;
@@ -26,9 +28,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A call of the JSON gateway, as its service and the interceptors before it see it. Its answers go out as JSON. Its request is
-/// there, or requests follow each other in the body as long as that goes on: each is told at once if the service wants it,
-/// and while there is one that it doesn't want, no further piece of the body is asked for.
+/// A call of the JSON gateway, as its service and the interceptors before it see it. It begins with
+/// the head of its request, so that an interceptor can refuse it before any of the body is read.
+///
+/// A call with one request parses it when the body is complete. In a stream, requests follow each
+/// other in the body: each is delivered at once if the service wants it, and no more of the body is
+/// read while one waits. Buffered bytes count against the [RequestMemory].
 ///
 /// A request that can't be read ends the call with an error, unlike etcd's gateway, which then only tells the service that there
 /// are no more, and leaves the client waiting. So does one that has begun, or the first one, and isn't complete in time.
@@ -39,6 +44,10 @@ import org.slf4j.LoggerFactory;
 /// @param <A> response
 final class JsonCall<Q, A> extends ServerCall<Q, A> {
     private static final Logger LOG = LoggerFactory.getLogger(JsonCall.class);
+    private static final ByteString EMPTY_REQUEST = ByteString.copyFromUtf8("{}");
+
+    /// A body of this size claims no memory, so that small calls go on whatever others hold.
+    private static final int UNCLAIMED_BYTES_MAX = 4 << 10;
 
     private final HttpExchange exchange;
     private final JsonMethod method;
@@ -51,11 +60,15 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     // Of the event loop.
     private ServerCall.@Nullable Listener<Q> listener;
     private final JsonValues values = new JsonValues();
+    private final RequestMemory.Claim memory;
 
     /// Read, and not told yet.
     private @Nullable Q next;
 
-    /// When the request that has begun must be complete.
+    /// The size of the JSON that `next` was read from.
+    private int nextBytes;
+
+    /// When the request of a stream that has begun must be complete. The transport times other bodies.
     private final Deadline deadline = new Deadline();
 
     /// When the client wants no answer any more.
@@ -87,7 +100,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             HttpExchange exchange,
             JsonMethod method,
             ServerMethodDefinition<Q, A> served,
-            ServerStreamTracer tracer) {
+            ServerStreamTracer tracer,
+            @Nullable String namedTenant) {
         this.exchange = exchange;
         this.method = method;
         this.served = served;
@@ -98,6 +112,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                         .set(StreamControl.OF_CALL, Control::new)
                         .set(CallHeaders.JSON, true)
                         .build();
+        this.memory = RequestMemory.claim(attributes, namedTenant);
     }
 
     /// The answer and the client's going away may come at once, from two threads.
@@ -108,14 +123,10 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     }
 
     /// Begins the call, on the connection's event loop.
-    ///
-    /// @param request made by [JsonMethod#parse] for the same method; null if requests come in pieces
-    @SuppressWarnings("unchecked") // parsed by the method's own marshaller
     static <Q, A> void start(
             HttpExchange exchange,
             JsonMethod method,
             ServerMethodDefinition<Q, A> served,
-            @Nullable Object request,
             ServerStreamTracer.Factory tracers) {
         CallHeaders headers;
         try {
@@ -129,11 +140,11 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         Metadata metadata = headers.metadata();
         JsonCall<Q, A> call =
                 new JsonCall<>(
-                        exchange, method, served, tracers.newServerStreamTracer(name, metadata));
-        if (request != null) {
-            call.next = (Q) request;
-            call.values.complete();
-        }
+                        exchange,
+                        method,
+                        served,
+                        tracers.newServerStreamTracer(name, metadata),
+                        metadata.get(TenantAdmission.TENANT));
         exchange.watch(call.new Client());
         if (headers.timeout() != null) {
             call.timeout.set(exchange.stream().loop(), headers.timeout(), call::timedOut);
@@ -151,31 +162,56 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             return;
         }
         telling = true;
-        while (!ended && hasNext() && wanted > 0) {
+        while (isOpen() && hasNext() && wanted > 0) {
             Q request = next;
             next = null;
             wanted--;
+            if (!method.streamsRequests()) {
+                // The parsed request makes a claim of its own.
+                memory.release();
+            }
             told.onMessage(request);
         }
         telling = false;
-        if (ended || halfClosed || next != null) {
+        if (!isOpen() || halfClosed || !claimMemory() || next != null) {
             return;
         }
         if (values.isComplete()) {
             halfClosed = true;
             deadline.clear();
             told.onHalfClose();
-        } else if (values.begun() > limits().bodyBytes()) {
-            refuse(
-                    HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,
-                    Status.RESOURCE_EXHAUSTED.withDescription(
-                            RequestBody.tooLargeText(limits().bodyBytes())));
         } else {
-            if (!deadline.isSet() && (first || values.begun() > 0)) {
+            if (method.streamsRequests()
+                    && !deadline.isSet()
+                    && (first || values.heldBytes() > 0)) {
                 deadline.set(exchange.stream().loop(), limits().body(), this::tooSlow);
             }
             exchange.more();
         }
+    }
+
+    /// Whether anything that the client sends is still of use.
+    private boolean isOpen() {
+        synchronized (answering) {
+            return !ended && !closed;
+        }
+    }
+
+    /// Claims memory for what is buffered, or refuses the call and returns false.
+    private boolean claimMemory() {
+        if (next == null && values.heldBytes() > limits().bodyBytes()) {
+            refuse(
+                    HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,
+                    Status.RESOURCE_EXHAUSTED.withDescription(
+                            RequestBody.tooLargeText(limits().bodyBytes())));
+            return false;
+        }
+        long bytes = values.heldBytes() + (next == null ? 0 : nextBytes);
+        Status full = memory.resize(bytes > UNCLAIMED_BYTES_MAX ? bytes : 0);
+        if (full != null) {
+            refuse(JsonStatus.http(full.getCode()), full);
+        }
+        return full == null;
     }
 
     @SuppressWarnings("unchecked") // parsed by the method's own marshaller
@@ -183,20 +219,31 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         if (next != null) {
             return true;
         }
-        String value = values.next();
+        ByteString value = method.streamsRequests() ? values.next() : onlyValue();
         if (value == null) {
             return false;
         }
         deadline.clear();
         first = false;
         try {
-            next = (Q) method.parse(served, value);
+            next = (Q) method.parse(served, value, limits().jsonChars());
+            nextBytes = value.size();
             return true;
         } catch (InvalidProtocolBufferException e) {
             Status status = JsonStatus.unparsable(e);
             refuse(JsonStatus.http(status.getCode()), status);
             return false;
         }
+    }
+
+    /// As in etcd, the first object of the body counts, and an empty body is an empty request.
+    private @Nullable ByteString onlyValue() {
+        if (!first || !values.isComplete()) {
+            return null;
+        }
+        ByteString value = values.next();
+        values.clear();
+        return value == null ? EMPTY_REQUEST : value;
     }
 
     private Limits limits() {
@@ -218,7 +265,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     /// Ends the call because of what the client sends or doesn't.
     private void refuse(HttpResponseStatus http, Status status) {
         cancelled = true;
-        finish(http, status);
+        finish(http, status, !halfClosed);
         end(ServerCall.Listener::onCancel);
     }
 
@@ -236,6 +283,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         timeout.clear();
         ended = true;
         next = null;
+        values.clear();
+        memory.release();
     }
 
     @Override
@@ -298,12 +347,13 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void close(Status status, Metadata trailers) {
-        finish(JsonStatus.http(status.getCode()), status);
+        finish(JsonStatus.http(status.getCode()), status, false);
         // Later: the caller is in the middle of something.
         later(this::stop);
     }
 
-    private void finish(HttpResponseStatus http, Status status) {
+    /// @param refused whether the request was refused before the service had all of it
+    private void finish(HttpResponseStatus http, Status status, boolean refused) {
         synchronized (answering) {
             if (closed) {
                 return;
@@ -319,7 +369,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                 exchange.end();
                 return;
             }
-            if (!method.streamsResponses()) {
+            if (!method.streamsResponses() || (refused && !method.streamsRequests())) {
                 String json = only;
                 exchange.reply(
                         HttpReply.json(
@@ -331,9 +381,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             }
             begin(http);
             if (!status.isOk()) {
-                JsonObject error = new JsonObject();
-                error.add("error", JsonStatus.json(status));
-                line(error + "\n");
+                line(JsonStatus.streamError(status) + "\n");
             }
             exchange.end();
         }
@@ -409,7 +457,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
 
         @Override
         public void piece(ByteBuf piece) {
-            if (!ended) {
+            if (isOpen()) {
                 values.add(piece);
                 tell();
             }

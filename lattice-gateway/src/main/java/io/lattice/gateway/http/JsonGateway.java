@@ -5,7 +5,6 @@ import com.google.api.HttpRule;
 import com.google.common.base.Suppliers;
 import com.google.protobuf.Descriptors;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -13,7 +12,6 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import io.lattice.gateway.json.JsonMethod;
-import io.lattice.gateway.json.JsonValues;
 import io.netty.handler.codec.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -91,6 +89,12 @@ final class JsonGateway {
         return path.startsWith(OLD_PREFIX) ? PREFIX + path.substring(OLD_PREFIX.length()) : path;
     }
 
+    /// Whether the path is that of a method which this node serves.
+    boolean isCall(String path) {
+        JsonMethod method = methods().get(current(path));
+        return method != null && method.served() != null;
+    }
+
     /// Whether the path is that of a method which takes any number of requests, each as it comes.
     boolean streamsRequests(String path) {
         JsonMethod method = methods().get(current(path));
@@ -127,19 +131,6 @@ final class JsonGateway {
                                     "Method not found: " + method.name())));
             return;
         }
-        if (exchange.isInPieces()) {
-            JsonCall.start(exchange, method, served, null, tracers);
-            return;
-        }
-        // Like etcd: the first object counts, or none.
-        List<String> values = JsonValues.split(exchange.takeBody());
-        Object request;
-        try {
-            request = method.parse(served, values.isEmpty() ? "{}" : values.getFirst());
-        } catch (InvalidProtocolBufferException e) {
-            exchange.reply(JsonStatus.reply(JsonStatus.unparsable(e)));
-            return;
-        }
-        JsonCall.start(exchange, method, served, request, tracers);
+        JsonCall.start(exchange, method, served, tracers);
     }
 }

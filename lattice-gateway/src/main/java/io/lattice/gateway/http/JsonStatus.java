@@ -3,6 +3,7 @@ package io.lattice.gateway.http;
 import com.google.gson.JsonObject;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
+import io.lattice.gateway.json.JsonTooLargeException;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.EOFException;
 
@@ -34,6 +35,9 @@ final class JsonStatus {
     /// For a request that isn't JSON or doesn't fit its message. In grpc-gateway's words where it breaks off, else in those of
     /// this parser.
     static Status unparsable(InvalidProtocolBufferException e) {
+        if (e instanceof JsonTooLargeException) {
+            return Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage());
+        }
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof EOFException) {
                 return Status.INVALID_ARGUMENT.withDescription("unexpected EOF");
@@ -48,6 +52,13 @@ final class JsonStatus {
         String description = status.getDescription();
         json.addProperty("message", description == null ? "" : description);
         return json;
+    }
+
+    /// The message that ends a stream with an error.
+    static String streamError(Status status) {
+        JsonObject error = new JsonObject();
+        error.add("error", json(status));
+        return error.toString();
     }
 
     /// The answer of a call that failed before it had answered anything.

@@ -10,13 +10,15 @@ import java.time.Duration;
 /// @param body the body of an HTTP request must be complete after this time, a message of a stream of the JSON gateway too
 /// @param messageBytes largest encoded message that the transport takes
 /// @param connectionsBound what decides the number of connections, for the log
+/// @param memoryBytes what all requests may hold together, see `RequestMemory`
 public record Limits(
         int connections,
         Duration idle,
         Duration handshake,
         Duration body,
         int messageBytes,
-        String connectionsBound) {
+        String connectionsBound,
+        long memoryBytes) {
     /// Request line and headers of HTTP/1.1, bytes each, and the head of an HTTP/2 request, the metadata of gRPC included. As much
     /// as the proxies let through that add tokens to it.
     static final int HEAD_BYTES_MAX = 64 << 10;
@@ -33,6 +35,26 @@ public record Limits(
     /// Of HTTP/2, for each call of a client and each connection.
     static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 20;
 
+    private static final int JSON_CHARS_MIN = 4 << 20;
+
+    /// With a quarter of the heap for requests, or what the largest one needs.
+    public Limits(
+            int connections,
+            Duration idle,
+            Duration handshake,
+            Duration body,
+            int messageBytes,
+            String connectionsBound) {
+        this(
+                connections,
+                idle,
+                handshake,
+                body,
+                messageBytes,
+                connectionsBound,
+                Math.max(Runtime.getRuntime().maxMemory() / 4, messageBytes));
+    }
+
     /// With as many connections as are configured.
     public Limits(
             int connections, Duration idle, Duration handshake, Duration body, int messageBytes) {
@@ -42,5 +64,11 @@ public record Limits(
     /// Largest body of an HTTP request, or message in a stream of the JSON gateway. JSON says a byte in one and a third characters, and names beside.
     int bodyBytes() {
         return (int) Math.min(Integer.MAX_VALUE, 2L * messageBytes);
+    }
+
+    /// Limit on the characters of a JSON request's values. The transport takes four times the size
+    /// of the largest valid message, so half of that is enough for the message in base64.
+    int jsonChars() {
+        return Math.max(JSON_CHARS_MIN, messageBytes / 2);
     }
 }

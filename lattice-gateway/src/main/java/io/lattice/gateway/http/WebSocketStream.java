@@ -2,11 +2,15 @@ package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
+import io.grpc.Status;
+import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -21,9 +25,11 @@ import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketFrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshakerFactory;
 import io.netty.handler.codec.http.websocketx.WebSocketVersion;
 import io.netty.util.ReferenceCountUtil;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -47,14 +53,28 @@ final class WebSocketStream extends TakenConnection {
     /// Under this name of a protocol browsers send a token, and want to see it in the answer.
     private static final String TOKEN_PROTOCOL = "Bearer";
 
+    private static final int UNCLAIMED_BYTES_MAX = 4 << 10;
+
     /// Parts of messages that the exchange hasn't asked for. While there are some, no more is read.
     private final Queue<ByteBuf> ahead = new ArrayDeque<>();
+
+    /// For the frame that the decoder is buffering, and for those in `ahead`.
+    private final RequestMemory.Claim memory;
+
+    private final Deadline frameDeadline = new Deadline();
+    private long bufferedBytes;
+    private long aheadBytes;
 
     private @Nullable HttpExchange exchange;
     private boolean asked;
 
-    private WebSocketStream(ClientPort.Connections port, Channel channel, Attributes attributes) {
+    private WebSocketStream(
+            ClientPort.Connections port,
+            Channel channel,
+            Attributes attributes,
+            @Nullable String namedTenant) {
         super(port, channel, attributes);
+        this.memory = RequestMemory.claim(attributes, namedTenant);
     }
 
     /// Whether a request is the handshake of a WebSocket for such a call.
@@ -69,7 +89,7 @@ final class WebSocketStream extends TakenConnection {
                 && WebSocketVersion.V13
                         .toHttpHeaderValue()
                         .equals(headers.get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))
-                && endpoints.takesPieces(HttpMethod.POST, request.uri());
+                && endpoints.streamsRequests(HttpMethod.POST, request.uri());
     }
 
     /// Whether a page of another origin asks over TLS. Browsers show its reader's certificate then, and let the page read the
@@ -89,7 +109,12 @@ final class WebSocketStream extends TakenConnection {
             Attributes attributes,
             HttpRequest request) {
         Channel channel = http.channel();
-        WebSocketStream stream = new WebSocketStream(port, channel, attributes);
+        WebSocketStream stream =
+                new WebSocketStream(
+                        port,
+                        channel,
+                        attributes,
+                        request.headers().get(TenantAdmission.TENANT.name()));
         http.pipeline().replace(http.handler(), null, stream);
         new WebSocketServerHandshakerFactory(null, TOKEN_PROTOCOL, false, port.limits().bodyBytes())
                 .newHandshaker(request)
@@ -113,8 +138,14 @@ final class WebSocketStream extends TakenConnection {
     }
 
     private void begin(HttpRequest request) {
+        ChannelHandlerContext decoder = ctx().pipeline().context(WebSocketFrameDecoder.class);
+        if (decoder == null) {
+            // The connection has closed.
+            return;
+        }
+        ctx().pipeline().addBefore(decoder.name(), null, new FrameBytes());
         HttpExchange begun =
-                HttpExchange.inPieces(this, HttpMethod.POST, request.uri(), withToken(request));
+                new HttpExchange(this, HttpMethod.POST, request.uri(), withToken(request));
         exchange = begun;
         port().endpoints().serve(begun);
         ctx().read();
@@ -140,6 +171,8 @@ final class WebSocketStream extends TakenConnection {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
+        bufferedBytes = 0;
+        frameDeadline.clear();
         try {
             switch (message) {
                 case PingWebSocketFrame ping -> answer(ping);
@@ -148,6 +181,7 @@ final class WebSocketStream extends TakenConnection {
                 case PongWebSocketFrame _ -> LOG.trace("a pong from {}", channel());
                 case WebSocketFrame part -> {
                     ahead.add(part.content().retain());
+                    aheadBytes += part.content().readableBytes();
                     passLater();
                 }
                 default -> LOG.trace("the end of the handshake from {}", channel());
@@ -191,6 +225,8 @@ final class WebSocketStream extends TakenConnection {
         }
         asked = false;
         ByteBuf part = ahead.remove();
+        aheadBytes -= part.readableBytes();
+        claimMemory();
         try {
             current.watcher().piece(part);
         } finally {
@@ -262,6 +298,8 @@ final class WebSocketStream extends TakenConnection {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
+        frameDeadline.clear();
+        memory.release();
         ahead.forEach(ReferenceCountUtil::release);
         ahead.clear();
         HttpExchange left = exchange;
@@ -270,5 +308,39 @@ final class WebSocketStream extends TakenConnection {
             left.watcher().gone();
         }
         ctx.fireChannelInactive();
+    }
+
+    /// Claims memory for the buffered frames, or closes the connection at once, which frees them.
+    private void claimMemory() {
+        long bytes = bufferedBytes + aheadBytes;
+        boolean counts = bytes > UNCLAIMED_BYTES_MAX && channel().isActive();
+        Status full = memory.resize(counts ? bytes : 0);
+        if (full != null) {
+            HttpExchange current = exchange;
+            if (current != null) {
+                send(
+                        Unpooled.wrappedBuffer(
+                                JsonStatus.streamError(full).getBytes(StandardCharsets.UTF_8)));
+            }
+            var _ = ctx().close();
+        }
+    }
+
+    /// Before the decoder, which shows a frame only when it is complete.
+    private final class FrameBytes extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            bufferedBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
+            ctx.fireChannelRead(message);
+            claimMemory();
+            if (bufferedBytes > UNCLAIMED_BYTES_MAX && !frameDeadline.isSet()) {
+                frameDeadline.set(
+                        loop(),
+                        limits().body(),
+                        () -> {
+                            var _ = ctx().close();
+                        });
+            }
+        }
     }
 }

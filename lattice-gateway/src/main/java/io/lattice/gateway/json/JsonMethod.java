@@ -1,8 +1,8 @@
 package io.lattice.gateway.json;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.util.JsonFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -26,8 +26,6 @@ public record JsonMethod(
         Message request,
         Message response,
         @Nullable ServerMethodDefinition<?, ?> served) {
-    private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
-
     /// Takes a method from what was generated of it.
     ///
     /// @param described by the generated code
@@ -60,14 +58,13 @@ public record JsonMethod(
     /// A request of the client's as the service's own marshaller reads it, so that the same checks apply as to one that came
     /// by gRPC.
     ///
-    /// @throws InvalidProtocolBufferException if it isn't JSON, or doesn't fit the message
-    public Object parse(ServerMethodDefinition<?, ?> server, String json)
+    /// @param charsMax limit on the characters of the request's values
+    /// @throws InvalidProtocolBufferException if it isn't JSON, doesn't fit the message, or is too
+    ///     large ([JsonTooLargeException])
+    public Object parse(ServerMethodDefinition<?, ?> server, ByteString json, int charsMax)
             throws InvalidProtocolBufferException {
-        Message.Builder message = request.newBuilderForType();
-        PARSER.merge(json, message);
-        JsonFields.refuseTwice(json, request.getDescriptorForType());
-        return server.getMethodDescriptor()
-                .parseRequest(new KnownBytes(message.build().toByteArray()));
+        byte[] encoded = JsonRequestParser.parse(json, request, charsMax).toByteArray();
+        return server.getMethodDescriptor().parseRequest(new KnownBytes(encoded));
     }
 
     /// A response of the service in JSON.

@@ -1,74 +1,50 @@
 package io.lattice.gateway.json;
 
+import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
+import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts JSON objects that follow each other into the objects, as their bytes come; what is in them is for a parser. Every byte
-/// is looked at once, however small the pieces are. What isn't an object is a value as far as it is there.
+/// Cuts a sequence of JSON objects into the objects as their bytes arrive, without parsing them.
+/// Every byte is copied and scanned once, however small the pieces are. Anything that is not an
+/// object is a value as far as it has arrived.
 ///
 /// Belongs to one thread.
 public final class JsonValues {
-    private static final int KEPT_BYTES_MAX = 8 << 10;
+    /// Bytes are kept in chunks, so that a large value needs no large array.
+    private static final int CHUNK_BYTES_MAX = 16 << 10;
 
-    /// Those from `start` to `end` aren't taken yet, and those up to `scanned` were looked at.
-    private byte[] bytes;
+    /// Smaller chunks are joined, so that tiny pieces take little more memory than their bytes.
+    private static final int CHUNK_BYTES_MIN = 1 << 10;
 
-    private int start;
-    private int scanned;
-    private int end;
+    private final ArrayDeque<ByteString> unscanned = new ArrayDeque<>();
+    private final ArrayDeque<ByteString> scanned = new ArrayDeque<>();
+    private long heldBytes;
     private boolean complete;
 
-    // Of the object that begins at `start`.
+    // Of the object that begins with the first scanned byte.
     private int depth;
     private boolean quoted;
     private boolean escaped;
 
-    /// Nothing yet.
-    public JsonValues() {
-        this.bytes = new byte[0];
-    }
-
-    private JsonValues(byte[] all) {
-        this.bytes = all;
-        this.end = all.length;
-        this.complete = true;
-    }
-
-    /// All values of a body, in order.
-    public static List<String> split(byte[] body) {
-        JsonValues cut = new JsonValues(body);
-        List<String> values = new ArrayList<>();
-        for (String value = cut.next(); value != null; value = cut.next()) {
-            values.add(value);
-        }
-        return values;
-    }
-
-    /// Takes a copy of what comes.
+    /// Takes a copy of a piece.
     public void add(ByteBuf piece) {
-        int length = piece.readableBytes();
-        if (end + length > bytes.length) {
-            int left = end - start;
-            byte[] to = left + length > bytes.length ? new byte[room(left + length)] : bytes;
-            System.arraycopy(bytes, start, to, 0, left);
-            bytes = to;
-            scanned -= start;
-            start = 0;
-            end = left;
+        heldBytes += piece.readableBytes();
+        while (piece.isReadable()) {
+            int length = Math.min(piece.readableBytes(), CHUNK_BYTES_MAX);
+            append(unscanned, ByteString.copyFrom(piece.readSlice(length).nioBuffer()));
         }
-        piece.readBytes(bytes, end, length);
-        end += length;
     }
 
-    private int room(int needed) {
-        return (int) Math.max(needed, Math.min(Integer.MAX_VALUE - 8L, 2L * bytes.length));
+    private static void append(ArrayDeque<ByteString> chunks, ByteString chunk) {
+        if (!chunks.isEmpty() && chunks.getLast().size() + chunk.size() <= CHUNK_BYTES_MIN) {
+            chunks.addLast(ByteString.copyFrom(chunks.removeLast().concat(chunk).toByteArray()));
+        } else {
+            chunks.addLast(chunk);
+        }
     }
 
-    /// Nothing further comes.
+    /// Notes that nothing more arrives.
     public void complete() {
         complete = true;
     }
@@ -77,36 +53,65 @@ public final class JsonValues {
         return complete;
     }
 
-    /// Bytes of a value that isn't complete, after [#next] has given none.
-    public int begun() {
-        return end - start;
+    /// Returns the bytes that have arrived and were not returned by [#next].
+    public long heldBytes() {
+        return heldBytes;
     }
 
-    /// The next value, or null if it isn't complete yet. If nothing further comes, what has begun is the last one.
-    public @Nullable String next() {
+    /// Drops everything that has arrived.
+    public void clear() {
+        unscanned.clear();
+        scanned.clear();
+        heldBytes = 0;
+    }
+
+    /// Returns the next value, or null if it is not complete yet. If nothing more arrives, an
+    /// incomplete value is the last one.
+    public @Nullable ByteString next() {
         if (depth == 0) {
             skipSpace();
-        }
-        if (start == end) {
-            shrink();
-            return null;
-        }
-        if (depth == 0 && bytes[start] != '{') {
-            return take(end);
-        }
-        while (scanned < end) {
-            if (closes(bytes[scanned++])) {
-                return take(scanned);
+            if (unscanned.isEmpty()) {
+                return null;
+            }
+            if (unscanned.getFirst().byteAt(0) != '{') {
+                scanned.addAll(unscanned);
+                unscanned.clear();
+                return take();
             }
         }
-        return complete ? take(end) : null;
+        while (!unscanned.isEmpty()) {
+            ByteString chunk = unscanned.removeFirst();
+            for (int i = 0; i < chunk.size(); i++) {
+                if (closes(chunk.byteAt(i))) {
+                    scanned.addLast(chunk.substring(0, i + 1));
+                    putBack(chunk.substring(i + 1));
+                    return take();
+                }
+            }
+            append(scanned, chunk);
+        }
+        return complete ? take() : null;
     }
 
     private void skipSpace() {
-        while (start < end && " \t\r\n".indexOf(bytes[start]) >= 0) {
-            start++;
+        while (!unscanned.isEmpty()) {
+            ByteString chunk = unscanned.removeFirst();
+            int spaces = 0;
+            while (spaces < chunk.size() && " \t\r\n".indexOf(chunk.byteAt(spaces)) >= 0) {
+                spaces++;
+            }
+            heldBytes -= spaces;
+            if (spaces < chunk.size()) {
+                putBack(chunk.substring(spaces));
+                return;
+            }
         }
-        scanned = start;
+    }
+
+    private void putBack(ByteString rest) {
+        if (!rest.isEmpty()) {
+            unscanned.addFirst(rest);
+        }
     }
 
     /// Whether the object ends with this byte. Those of other characters than ASCII's are none of these.
@@ -127,22 +132,13 @@ public final class JsonValues {
         return false;
     }
 
-    private String take(int to) {
-        String value = new String(bytes, start, to - start, StandardCharsets.UTF_8);
-        start = to;
-        scanned = to;
+    private ByteString take() {
+        ByteString value = ByteString.copyFrom(scanned);
+        scanned.clear();
+        heldBytes -= value.size();
         depth = 0;
         quoted = false;
         escaped = false;
         return value;
-    }
-
-    private void shrink() {
-        if (bytes.length > KEPT_BYTES_MAX) {
-            bytes = Arrays.copyOf(bytes, 0);
-        }
-        start = 0;
-        scanned = 0;
-        end = 0;
     }
 }

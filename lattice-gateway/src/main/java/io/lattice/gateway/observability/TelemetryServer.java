@@ -33,12 +33,16 @@ final class TelemetryServer implements AutoCloseable {
 
     private static final int IDLE_SECONDS_MAX = 30;
 
+    /// As on the client port. The JDK's default is six times as much.
+    private static final int HEAD_BYTES_MAX = 64 << 10;
+
     static {
         // The JDK's server takes its limits from here only, when its class is loaded. An
         // operator's setting wins.
         limit("sun.net.httpserver.maxReqTime", EXCHANGE_SECONDS_MAX);
         limit("sun.net.httpserver.maxRspTime", EXCHANGE_SECONDS_MAX);
         limit("sun.net.httpserver.idleInterval", IDLE_SECONDS_MAX);
+        limit("sun.net.httpserver.maxReqHeaderSize", HEAD_BYTES_MAX);
         limit("jdk.httpserver.maxConnections", CONNECTIONS_MAX);
     }
 

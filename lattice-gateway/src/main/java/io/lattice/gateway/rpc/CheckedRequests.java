@@ -1,23 +1,34 @@
 package io.lattice.gateway.rpc;
 
-import com.google.protobuf.MessageLite;
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
-import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.proto.etcdserverpb.TxnRequest;
+import io.lattice.statemachine.txn.TxnWork;
 import java.io.IOException;
 import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
 
 /// Refuses request messages that are too large or can't be parsed with the code and text of grpc-go, which is what
 /// clients of etcd see. grpc-java's transport has other words for the first, and answers Unknown to the second.
+///
+/// Parsing takes memory in proportion to the limit: a message is decompressed only up to it, unknown
+/// fields are dropped, and elements are counted before they are built. A large request counts
+/// against the [RequestMemory] until its call ends.
 ///
 /// What is refused travels as a value from the marshaller, which can't end a call, to the listener, which can.
 public final class CheckedRequests {
@@ -27,8 +38,18 @@ public final class CheckedRequests {
 
     /// Txns nest as deep as the limit on operations allows, two messages a level. By default protobuf's parser for Java stops at
     /// 100 messages, which no client of etcd would expect.
-    private static final MethodDescriptor.Marshaller<TxnRequest> DEEP_TXNS =
-            ProtoUtils.marshallerWithRecursionLimit(TxnRequest.getDefaultInstance(), 600);
+    private static final int DEPTH_MAX = 600;
+
+    /// One element is allowed for this many bytes of the limit. A put in a txn is two elements.
+    private static final int BYTES_PER_ELEMENT = 8;
+
+    private static final int OPERATION_HEAP_BYTES = 128;
+
+    /// The elements of shorter messages are not counted.
+    private static final int UNCOUNTED_BYTES_MAX = 256;
+
+    /// Requests that take less heap claim none: the limits on calls in flight bound them.
+    private static final int UNCLAIMED_BYTES_MAX = 4 << 10;
 
     private final int messageBytesMax;
 
@@ -56,7 +77,8 @@ public final class CheckedRequests {
                         : "grpc: failed to unmarshal the received message: ";
         MethodDescriptor<Object, R> descriptor =
                 plain.toBuilder(
-                                new Requests<>(requestsOf(plain), messageBytesMax, unreadable),
+                                new Requests<>(
+                                        plain.getRequestMarshaller(), messageBytesMax, unreadable),
                                 plain.getResponseMarshaller())
                         .build();
         ServerCallHandler<Q, R> handler = method.getServerCallHandler();
@@ -65,24 +87,34 @@ public final class CheckedRequests {
                 (call, headers) ->
                         new Listener<>(
                                 call,
+                                headers,
                                 handler.startCall(
                                         (ServerCall<Q, R>) (ServerCall<?, R>) call, headers)));
-    }
-
-    @SuppressWarnings("unchecked") // the method's name says its types
-    private static <Q> MethodDescriptor.Marshaller<Q> requestsOf(MethodDescriptor<Q, ?> method) {
-        return method.getFullMethodName().equals(KVGrpc.getTxnMethod().getFullMethodName())
-                ? (MethodDescriptor.Marshaller<Q>) DEEP_TXNS
-                : method.getRequestMarshaller();
     }
 
     /// Stands for a request that was refused.
     private record Refused(Status status) {}
 
     /// Parses a request, or makes a [Refused] of it.
-    private record Requests<Q>(
-            MethodDescriptor.Marshaller<Q> plain, int messageBytesMax, String unreadable)
-            implements MethodDescriptor.Marshaller<Object> {
+    private static final class Requests<Q> implements MethodDescriptor.Marshaller<Object> {
+        private final MethodDescriptor.Marshaller<Q> plain;
+        private final Message prototype;
+        private final Parser<? extends Message> parser;
+        private final int messageBytesMax;
+        private final String unreadable;
+
+        Requests(MethodDescriptor.Marshaller<Q> plain, int messageBytesMax, String unreadable) {
+            if (!(plain instanceof PrototypeMarshaller<Q> known
+                    && known.getMessagePrototype() instanceof Message message)) {
+                throw new IllegalArgumentException("not a method of protobuf messages: " + plain);
+            }
+            this.plain = plain;
+            this.prototype = message;
+            this.parser = DiscardUnknownFieldsParser.wrap(message.getParserForType());
+            this.messageBytesMax = messageBytesMax;
+            this.unreadable = unreadable;
+        }
+
         @Override
         @SuppressWarnings("unchecked") // only requests are written by this method's clients
         public InputStream stream(Object value) {
@@ -91,23 +123,8 @@ public final class CheckedRequests {
 
         @Override
         public Object parse(InputStream stream) {
-            boolean known = stream instanceof KnownLength;
             try {
-                if (known && stream.available() > messageBytesMax) {
-                    return tooLarge(
-                            "grpc: received message larger than max (%d vs. %d)"
-                                    .formatted(stream.available(), messageBytesMax));
-                }
-                Q request = plain.parse(stream);
-                // A compressed one shows its size only now.
-                if (!known
-                        && request instanceof MessageLite message
-                        && message.getSerializedSize() > messageBytesMax) {
-                    return tooLarge(
-                            "grpc: received message after decompression larger than max "
-                                    + messageBytesMax);
-                }
-                return request;
+                return stream instanceof KnownLength ? parseKnown(stream) : parseCompressed(stream);
             } catch (IOException e) {
                 return new Refused(unreadable(e));
             } catch (StatusRuntimeException e) {
@@ -116,6 +133,44 @@ public final class CheckedRequests {
                                 ? unreadable(e.getCause() == null ? e : e.getCause())
                                 : e.getStatus());
             }
+        }
+
+        private Object parseKnown(InputStream stream) throws IOException {
+            int size = stream.available();
+            if (size > messageBytesMax) {
+                return tooLarge(
+                        "grpc: received message larger than max (%d vs. %d)"
+                                .formatted(size, messageBytesMax));
+            }
+            byte[] encoded = new byte[size];
+            ByteStreams.readFully(stream, encoded);
+            return decode(encoded);
+        }
+
+        private Object parseCompressed(InputStream stream) throws IOException {
+            byte[] encoded = stream.readNBytes(messageBytesMax + 1);
+            return encoded.length > messageBytesMax
+                    ? tooLarge(
+                            "grpc: received message after decompression larger than max "
+                                    + messageBytesMax)
+                    : decode(encoded);
+        }
+
+        private Object decode(byte[] encoded) throws IOException {
+            int elements =
+                    encoded.length <= UNCOUNTED_BYTES_MAX
+                            ? 0
+                            : MessageElements.count(
+                                    encoded, prototype.getDescriptorForType(), DEPTH_MAX);
+            int elementsMax = messageBytesMax / BYTES_PER_ELEMENT;
+            if (elements > elementsMax) {
+                return tooLarge(
+                        "lattice: request is too large: found %d elements, allowed %d (limits.request_bytes)"
+                                .formatted(elements, elementsMax));
+            }
+            CodedInputStream in = CodedInputStream.newInstance(encoded);
+            in.setRecursionLimit(DEPTH_MAX);
+            return parser.parseFrom(in);
         }
 
         private static Refused tooLarge(String text) {
@@ -131,10 +186,13 @@ public final class CheckedRequests {
     private static final class Listener<Q> extends ServerCall.Listener<Object> {
         private final ServerCall<Object, ?> call;
         private final ServerCall.Listener<Q> service;
+        private final Metadata headers;
+        private RequestMemory.@Nullable Claim claim;
         private boolean refused;
 
-        Listener(ServerCall<Object, ?> call, ServerCall.Listener<Q> service) {
+        Listener(ServerCall<Object, ?> call, Metadata headers, ServerCall.Listener<Q> service) {
             this.call = call;
+            this.headers = headers;
             this.service = service;
         }
 
@@ -144,12 +202,40 @@ public final class CheckedRequests {
             if (refused) {
                 return;
             }
-            if (message instanceof Refused refusal) {
-                refused = true;
-                service.onCancel();
-                call.close(refusal.status(), new Metadata());
-            } else {
+            Status refusal =
+                    message instanceof Refused(Status status) ? status : claim((Message) message);
+            if (refusal == null) {
                 service.onMessage((Q) message);
+            } else {
+                refuse(refusal);
+            }
+        }
+
+        /// Claims memory for a large request. The service of a stream bounds what it keeps itself.
+        private @Nullable Status claim(Message request) {
+            long heapBytes = request.getSerializedSize();
+            if (heapBytes > UNCOUNTED_BYTES_MAX && request instanceof TxnRequest txn) {
+                heapBytes += (long) new TxnWork(txn).operations() * OPERATION_HEAP_BYTES;
+            }
+            if (heapBytes <= UNCLAIMED_BYTES_MAX
+                    || claim != null
+                    || !call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+                return null;
+            }
+            claim = RequestMemory.claim(call.getAttributes(), headers.get(TenantAdmission.TENANT));
+            return claim.resize(heapBytes);
+        }
+
+        private void refuse(Status status) {
+            refused = true;
+            release();
+            service.onCancel();
+            call.close(status, new Metadata());
+        }
+
+        private void release() {
+            if (claim != null) {
+                claim.release();
             }
         }
 
@@ -162,6 +248,7 @@ public final class CheckedRequests {
 
         @Override
         public void onCancel() {
+            release();
             if (!refused) {
                 service.onCancel();
             }
@@ -169,6 +256,7 @@ public final class CheckedRequests {
 
         @Override
         public void onComplete() {
+            release();
             if (!refused) {
                 service.onComplete();
             }

@@ -52,6 +52,9 @@ final class GrpcInternals {
 
     private GrpcInternals() {}
 
+    /// Fails the start if grpc-netty lacks a member: calling this runs the static initializer.
+    static void resolve() {}
+
     /// What the filters have made of a connection, once its settings have come.
     static Attributes attributes(Http2ConnectionHandler grpc) {
         return (Attributes) ATTRIBUTES.get(grpc);

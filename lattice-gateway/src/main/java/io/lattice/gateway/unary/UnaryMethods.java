@@ -33,6 +33,7 @@ public final class UnaryMethods {
             List<ServerServiceDefinition> services,
             ServerStreamTracer.Factory tracers,
             int messageBytesMax) {
+        GrpcInternals.resolve();
         this.tracers = tracers;
         this.messageBytesMax = messageBytesMax;
         for (ServerServiceDefinition service : services) {

@@ -14,7 +14,6 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.awaitility.Awaitility;
@@ -168,38 +167,6 @@ class Http2RequestsTest {
                     client.post("/v3/kv/range", "x".repeat(PortFixture.SHORT.bodyBytes() + 1));
 
             assertThat(large.status()).isEqualTo("413");
-            assertThat(client.post("/v3/kv/range", RANGE).body()).isEqualTo(RANGED);
-        }
-    }
-
-    @Test
-    void bodiesThatAreNeverCompleteAreBoundedTogether() throws Exception {
-        Limits patient =
-                new Limits(
-                        5,
-                        Duration.ofSeconds(60),
-                        Duration.ofSeconds(60),
-                        Duration.ofSeconds(60),
-                        64 << 10);
-        try (PortFixture fixture = PortFixture.plain(patient);
-                Http2Client client = new Http2Client(fixture.port.port())) {
-            List<Http2Client.Stream> hoarding = new ArrayList<>();
-            for (int i = 0; i < 5; i++) {
-                Http2Client.Stream stream =
-                        client.open(Http2Client.head("POST", "/v3/kv/put"), false);
-                stream.send("x".repeat(patient.bodyBytes()));
-                hoarding.add(stream);
-            }
-
-            Awaitility.await()
-                    .until(() -> hoarding.stream().anyMatch(Http2Client.Stream::hasEnded));
-            for (Http2Client.Stream stream : hoarding) {
-                if (stream.hasEnded()) {
-                    assertThat(stream.resetWith()).isEqualTo(Http2Error.ENHANCE_YOUR_CALM.code());
-                } else {
-                    stream.cancel();
-                }
-            }
             assertThat(client.post("/v3/kv/range", RANGE).body()).isEqualTo(RANGED);
         }
     }

@@ -3,6 +3,7 @@ package io.lattice.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -56,7 +57,7 @@ class JsonFuzzTest {
         ServerMethodDefinition<?, ?> served = method.served();
         byte[] body = Arrays.copyOfRange(data, 1, data.length);
 
-        List<String> values = JsonValues.split(body);
+        List<String> values = inPieces(body, Math.max(1, body.length));
         List<String> objects = objects(values);
         assertThat(objects(inPieces(body, 1 + (data[0] & 7))))
                 .startsWith(objects.toArray(new String[0]));
@@ -68,7 +69,8 @@ class JsonFuzzTest {
             assertThat(text.substring(at, found)).isBlank();
             at = found + value.length();
             try {
-                assertThat(method.parse(served, value)).isNotNull();
+                assertThat(method.parse(served, ByteString.copyFromUtf8(value), 1 << 20))
+                        .isNotNull();
             } catch (InvalidProtocolBufferException refused) {
                 assertThat(refused).hasMessageMatching("(?s).+");
             }
@@ -95,8 +97,8 @@ class JsonFuzzTest {
     }
 
     private static void take(JsonValues from, List<String> to) {
-        for (String value = from.next(); value != null; value = from.next()) {
-            to.add(value);
+        for (ByteString value = from.next(); value != null; value = from.next()) {
+            to.add(value.toStringUtf8());
         }
     }
 }

@@ -3,6 +3,7 @@ package io.lattice.gateway.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -10,6 +11,8 @@ import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 final class CheckedRequestsTest {
@@ -34,6 +37,47 @@ final class CheckedRequestsTest {
         PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
 
         assertThat(parsed(KVGrpc.getPutMethod(), put.toByteArray())).isEqualTo(put);
+    }
+
+    @Test
+    void aMessageOfTooManyElementsIsRefusedBeforeItIsBuilt() {
+        TxnRequest txn =
+                TxnRequest.newBuilder()
+                        .addAllSuccess(Collections.nCopies(200_000, RequestOp.getDefaultInstance()))
+                        .build();
+
+        assertThat(parsed(KVGrpc.getTxnMethod(), txn.toByteArray()))
+                .asString()
+                .contains("found 200000 elements, allowed 131072 (limits.request_bytes)");
+    }
+
+    @Test
+    void unknownFieldsAreDropped() {
+        UnknownFieldSet unknown = UnknownFieldSet.newBuilder().mergeVarintField(99, 1).build();
+        RequestOp operation = RequestOp.newBuilder().setUnknownFields(unknown).build();
+        TxnRequest txn = TxnRequest.newBuilder().addSuccess(operation).build();
+
+        assertThat(parsed(KVGrpc.getTxnMethod(), txn.toByteArray()))
+                .isEqualTo(
+                        TxnRequest.newBuilder().addSuccess(RequestOp.getDefaultInstance()).build());
+    }
+
+    @Test
+    void aCompressedMessageIsReadOnlyUpToTheLimit() {
+        InputStream endless =
+                new InputStream() {
+                    @Override
+                    public int read() {
+                        return 1;
+                    }
+                };
+
+        assertThat(
+                        served.getMethod(KVGrpc.getPutMethod().getFullMethodName())
+                                .getMethodDescriptor()
+                                .parseRequest(endless))
+                .asString()
+                .contains("after decompression larger than max");
     }
 
     private static RequestOp nested(TxnRequest txn) {

@@ -1,0 +1,140 @@
+package io.lattice.gateway.admission;
+
+import io.grpc.Attributes;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Bounds the memory that requests hold on a port, over all connections: heads, bodies that are
+/// still arriving, and large requests until they are answered.
+///
+/// A tenant may hold only a multiple of what it leaves free, so that something is always left for
+/// the next one, however many tenants there are. A tenant that is alone gets two thirds for large
+/// requests and three quarters for small ones. Clients without a tenant share one fifth. A request
+/// that does not fit is refused.
+///
+/// Thread-safe.
+public final class RequestMemory extends ServerTransportFilter {
+    private static final Attributes.Key<RequestMemory> OF_PORT =
+            Attributes.Key.create("lattice-request-memory");
+
+    private static final long SMALL_BYTES_MAX = 64 << 10;
+
+    // What an account may hold, as a multiple of the memory that stays free.
+    private static final double LARGE_FACTOR = 2;
+    private static final double SMALL_FACTOR = 3;
+    private static final double NO_TENANT_FACTOR = 0.25;
+
+    // Accounts that are not a tenant's name.
+    private static final String NO_TENANT = "";
+    private static final String PORT_WITHOUT_TENANTS = "*";
+
+    private final long bytesMax;
+
+    // Guarded by this.
+    private final Map<String, Long> heldByAccount = new HashMap<>();
+    private long held;
+
+    /// @param bytesMax for all tenants together
+    public RequestMemory(long bytesMax) {
+        this.bytesMax = bytesMax;
+    }
+
+    @Override
+    public Attributes transportReady(Attributes transport) {
+        return transport.toBuilder().set(OF_PORT, this).build();
+    }
+
+    /// Returns an empty claim, which costs nothing until it grows.
+    ///
+    /// @param connection attributes that have passed this filter
+    /// @param namedTenant the value of [TenantAdmission#TENANT], null if there is none
+    public static Claim claim(Attributes connection, @Nullable String namedTenant) {
+        RequestMemory memory =
+                Objects.requireNonNull(connection.get(OF_PORT), "a port without request memory");
+        return memory.new Claim(connection, namedTenant);
+    }
+
+    /// Returns the bytes that all claims hold.
+    public synchronized long heldBytes() {
+        return held;
+    }
+
+    /// Returns the most that an account may hold while the others hold what they do now.
+    private synchronized long allowed(String account, long claimBytes) {
+        double factor = claimBytes > SMALL_BYTES_MAX ? LARGE_FACTOR : SMALL_FACTOR;
+        if (account.equals(NO_TENANT)) {
+            factor = NO_TENANT_FACTOR;
+        }
+        long others = held - heldByAccount.getOrDefault(account, 0L);
+        return (long) ((bytesMax - others) * factor / (factor + 1));
+    }
+
+    /// The memory of one request. Used by one thread at a time.
+    public final class Claim {
+        private final Attributes connection;
+        private final @Nullable String namedTenant;
+        private @Nullable String account;
+        private long bytes;
+
+        private Claim(Attributes connection, @Nullable String namedTenant) {
+            this.connection = connection;
+            this.namedTenant = namedTenant;
+        }
+
+        /// Sets how much the request holds. Shrinking always succeeds.
+        ///
+        /// @return null, or the status to refuse the request with; the claim is unchanged then
+        public @Nullable Status resize(long wanted) {
+            if (wanted == bytes) {
+                return null;
+            }
+            String name = account();
+            synchronized (RequestMemory.this) {
+                long after = heldByAccount.getOrDefault(name, 0L) + wanted - bytes;
+                long allowed = allowed(name, wanted);
+                if (wanted > bytes && after > allowed) {
+                    return refusal(after, allowed);
+                }
+                heldByAccount.compute(name, (_, _) -> after == 0 ? null : after);
+                held += wanted - bytes;
+            }
+            bytes = wanted;
+            return null;
+        }
+
+        /// Gives everything back. The claim may grow again.
+        public void release() {
+            var _ = resize(0);
+        }
+
+        private String account() {
+            if (account == null) {
+                Function<@Nullable String, @Nullable Tenant> tenants =
+                        connection.get(TenantAdmission.TENANT_OF);
+                if (tenants == null) {
+                    account = PORT_WITHOUT_TENANTS;
+                } else {
+                    Tenant tenant = tenants.apply(namedTenant);
+                    account = tenant == null ? NO_TENANT : tenant.name();
+                }
+            }
+            return account;
+        }
+    }
+
+    private static Status refusal(long found, long allowed) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(
+                String.format(
+                        Locale.ROOT,
+                        "lattice: too many requests in flight: found %d bytes for this tenant,"
+                                + " allowed %d (its share of a quarter of the heap)",
+                        found,
+                        allowed));
+    }
+}

@@ -1,0 +1,87 @@
+package io.lattice.gateway.http;
+
+import io.grpc.Status;
+import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.wire.PackedMessages;
+import io.netty.buffer.ByteBuf;
+import org.jspecify.annotations.Nullable;
+
+/// Counts what grpc-java holds of a call whose request is still arriving: the head, and the frames
+/// of an incomplete message. Belongs to the connection's event loop.
+final class GrpcRequest {
+    /// The objects that hold one buffered frame.
+    private static final int FRAME_BYTES = 256;
+
+    private final RequestMemory.Claim claim;
+    private final boolean streaming;
+    private final Deadline deadline = new Deadline();
+    private long headBytes;
+    private long bufferedBytes;
+
+    /// Bytes of the current message's prefix that have arrived: a flag and a length.
+    private int prefixBytes;
+
+    /// Bytes of the current message that are missing, once its prefix is complete.
+    private long missingBytes;
+
+    /// @param streaming whether the client may send any number of messages
+    GrpcRequest(RequestMemory.Claim claim, long headBytes, boolean streaming) {
+        this.claim = claim;
+        this.headBytes = headBytes;
+        this.streaming = streaming;
+    }
+
+    /// Claims the memory that the request holds now.
+    ///
+    /// @return null, or the status to refuse the call with
+    @Nullable Status claim() {
+        return claim.resize(headBytes + bufferedBytes);
+    }
+
+    /// Follows the messages through a frame, without consuming it.
+    void add(ByteBuf frame) {
+        int at = frame.readerIndex();
+        int end = frame.writerIndex();
+        while (at < end) {
+            if (prefixBytes < PackedMessages.FRAME_HEADER_BYTES) {
+                missingBytes = prefixBytes == 0 ? 0 : missingBytes << 8 | frame.getUnsignedByte(at);
+                prefixBytes++;
+                at++;
+            } else {
+                int taken = (int) Math.min(missingBytes, end - at);
+                missingBytes -= taken;
+                at += taken;
+            }
+            if (prefixBytes == PackedMessages.FRAME_HEADER_BYTES && missingBytes == 0) {
+                prefixBytes = 0;
+                bufferedBytes = 0;
+                // From its first message on, an open stream is bounded by its service.
+                headBytes = streaming ? 0 : headBytes;
+            }
+        }
+        if (isInMessage()) {
+            bufferedBytes += FRAME_BYTES + frame.readableBytes();
+        }
+    }
+
+    /// Returns whether the last frame ended inside a message.
+    boolean isInMessage() {
+        return prefixBytes > 0;
+    }
+
+    /// Returns whether the deadline has to be set. A stream has none, since its messages also wait
+    /// while its service does not read.
+    boolean needsDeadline() {
+        return !streaming && isInMessage() && !deadline.isSet();
+    }
+
+    Deadline deadline() {
+        return deadline;
+    }
+
+    /// Releases the memory: the request is complete, or its stream is closed.
+    void close() {
+        deadline.clear();
+        claim.release();
+    }
+}
