@@ -2,12 +2,12 @@ package io.lattice.gateway.cli;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LogbackServiceProvider;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.FilterReply;
@@ -17,6 +17,7 @@ import io.lattice.gateway.config.LatticeConfig.Telemetry;
 import io.lattice.gateway.config.LogOutputs;
 import io.lattice.gateway.observability.AuditLog;
 import io.lattice.gateway.observability.JsonLines;
+import io.lattice.gateway.observability.PlainLines;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,8 +27,6 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 /// Sets up logging: by default to standard output, for the service manager or container to keep.
 final class Logging {
     private static final String OWN = "io.lattice";
-    private static final String PLAIN =
-            "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} [%thread] %msg%n";
 
     /// Logs each frame of HTTP/2 from debug on: passwords and tokens of clients, and what is stored.
     private static final String LOGS_FRAMES = "io.grpc.netty";
@@ -83,7 +82,8 @@ final class Logging {
 
     private static Appender<ILoggingEvent> appender(
             LoggerContext context, Telemetry telemetry, String target) {
-        Encoder<ILoggingEvent> encoder = telemetry.jsonLogs() ? new JsonLines() : plainEncoder();
+        Encoder<ILoggingEvent> encoder =
+                telemetry.jsonLogs() ? new JsonLines() : plainEncoder(context);
         encoder.setContext(context);
         encoder.start();
         boolean toError = target.equals(LogOutputs.STDERR);
@@ -109,7 +109,14 @@ final class Logging {
     /// For commands that print their results: libraries keep quiet.
     static void errorsOnly() {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-        context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.ERROR);
+        ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.setLevel(Level.ERROR);
+        root.iteratorForAppenders()
+                .forEachRemaining(appender -> {
+                    if (appender instanceof ConsoleAppender<ILoggingEvent> console) {
+                        console.setEncoder(plainEncoder(context));
+                    }
+                });
         redirectJavaLogging(LogLevel.ERROR);
     }
 
@@ -149,9 +156,12 @@ final class Logging {
                         });
     }
 
-    private static PatternLayoutEncoder plainEncoder() {
-        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
-        encoder.setPattern(PLAIN);
+    private static Encoder<ILoggingEvent> plainEncoder(LoggerContext context) {
+        PlainLines layout = new PlainLines();
+        layout.setContext(context);
+        layout.start();
+        LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+        encoder.setLayout(layout);
         return encoder;
     }
 

@@ -97,14 +97,20 @@ final class AuditedFields {
                             .newDecoder()
                             .decode(ByteBuffer.wrap(start.toByteArray()))
                             .toString();
-            if (text.chars().noneMatch(Character::isISOControl)) {
-                return text + end;
+            if (text.codePoints().noneMatch(VisibleText::isHidden)) {
+                return quoted(text + end);
             }
         } catch (CharacterCodingException e) {
             // Not text: shown by its bytes below.
             return hex(start) + end;
         }
         return hex(start) + end;
+    }
+
+    /// Quotes a text that could otherwise pose as further fields.
+    private static String quoted(String text) {
+        boolean plain = text.codePoints().noneMatch(c -> c == '"' || Character.isSpaceChar(c));
+        return plain ? text : '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
     private static String hex(ByteString bytes) {

@@ -2,7 +2,6 @@ package io.lattice.gateway.observability;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
-import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
@@ -41,14 +40,14 @@ public final class JsonLines extends EncoderBase<ILoggingEvent> {
             json.name("level_value").value(event.getLevel().toInt());
             IThrowableProxy error = event.getThrowableProxy();
             if (error != null) {
-                json.name("stack_trace").value(ThrowableProxyUtil.asString(error));
+                json.name("stack_trace").value(PlainLines.trace(error));
             }
             writeFields(json, event.getArgumentArray());
             json.endObject();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return line.append('\n').toString().getBytes(StandardCharsets.UTF_8);
+        return (VisibleText.line(line.toString()) + '\n').getBytes(StandardCharsets.UTF_8);
     }
 
     private static void writeFields(JsonWriter json, Object @Nullable [] arguments)

@@ -6,6 +6,7 @@ import io.prometheus.client.Collector.MetricFamilySamples.Sample;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Builds the metric families of one scrape. Used by one thread.
 final class MetricFamilies {
@@ -71,7 +72,12 @@ final class MetricFamilies {
         }
 
         void add(double value, String... labelValues) {
-            samples.add(new Sample(name, labels, List.of(labelValues), value));
+            samples.add(
+                    new Sample(
+                            name,
+                            labels,
+                            Stream.of(labelValues).map(VisibleText::line).toList(),
+                            value));
         }
 
         void add(DurationHistogram histogram, String... labelValues) {

@@ -160,17 +160,7 @@ final class StatusView {
     }
 
     private static void quote(StringBuilder out, String text) {
-        out.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                out.append('\\').append(c);
-            } else if (c < ' ') {
-                out.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-            } else {
-                out.append(c);
-            }
-        }
-        out.append('"');
+        String escaped = text.replace("\\", "\\\\").replace("\"", "\\\"");
+        out.append('"').append(VisibleText.line(escaped)).append('"');
     }
 }
