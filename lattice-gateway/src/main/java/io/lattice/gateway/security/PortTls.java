@@ -9,10 +9,8 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBeh
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
@@ -110,13 +108,6 @@ public final class PortTls implements TlsReloader.Use {
         return context;
     }
 
-    /// BoringSSL costs a fraction of the JDK's library, but neither signs with Ed25519 nor takes certificates that have such keys.
-    private static SslProvider provider(TlsMaterial material) {
-        return OpenSsl.isAvailable() && !material.hasEdwardsKeys()
-                ? SslProvider.OPENSSL
-                : SslProvider.JDK;
-    }
-
     private boolean isSpoken(String cipherSuite) {
         return cipherSuites.isEmpty()
                 || cipherSuites.contains(cipherSuite)
@@ -152,7 +143,7 @@ public final class PortTls implements TlsReloader.Use {
         } else {
             builder.trustManager(material.ca().toArray(X509Certificate[]::new));
         }
-        return builder.sslProvider(provider(material))
+        builder.sslProvider(SignatureSchemes.provider(material))
                 .keyStoreType(TlsMaterial.STORE)
                 .ciphers(
                         Http2SecurityUtil.CIPHERS.stream().filter(this::isSpoken).toList(),
@@ -164,7 +155,7 @@ public final class PortTls implements TlsReloader.Use {
                                 Protocol.ALPN,
                                 SelectorFailureBehavior.NO_ADVERTISE,
                                 SelectedListenerFailureBehavior.ACCEPT,
-                                protocols))
-                .build();
+                                protocols));
+        return SignatureSchemes.acceptAll(builder.build());
     }
 }

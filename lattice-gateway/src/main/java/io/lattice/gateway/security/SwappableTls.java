@@ -4,6 +4,7 @@ import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.SslSocketAndEnginePeerVerifier;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -18,6 +19,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 public final class SwappableTls implements TlsReloader.Use {
     private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
     private final AdvancedTlsX509TrustManager trust;
+    private final SslProvider provider;
     private volatile PeerCheck peers = PeerCheck.NONE;
 
     /// Begins with some material. Without a CA everybody is trusted, whatever is set later.
@@ -36,6 +38,7 @@ public final class SwappableTls implements TlsReloader.Use {
         } catch (GeneralSecurityException e) {
             throw new IOException("this Java runtime has no X.509 trust manager", e);
         }
+        this.provider = SignatureSchemes.provider(material);
         swap(material);
     }
 
@@ -70,6 +73,12 @@ public final class SwappableTls implements TlsReloader.Use {
     /// Answers with the current key and chain; to a handshake that began before a swap, with those from before.
     public X509ExtendedKeyManager keyManager() {
         return keys;
+    }
+
+    /// Returns the TLS library that can sign with the first key. A context of it has to pass
+    /// [SignatureSchemes#acceptAll].
+    public SslProvider provider() {
+        return provider;
     }
 
     /// Checks against the current CA, and that a server has the name that it was called by.

@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.crypto.KeyAgreement;
 import org.jspecify.annotations.Nullable;
 
@@ -136,10 +135,9 @@ public record TlsMaterial(
         return PORT_KEYS.contains(key.getAlgorithm());
     }
 
-    /// Whether the certificate or one of the CA has an Ed25519 key. Then those who present one probably have, too.
-    boolean hasEdwardsKeys() {
-        return Stream.concat(Stream.of(chain.getFirst()), ca.stream())
-                .anyMatch(it -> it.getPublicKey().getAlgorithm().equals(EDWARDS));
+    /// Whether the key is Ed25519 or Ed448.
+    boolean hasEdwardsKey() {
+        return key.getAlgorithm().equals(EDWARDS);
     }
 
     /// The key, for messages about what a port can't serve with.

@@ -8,17 +8,20 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
+import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -31,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TlsMaterialTest {
     @TempDir Path directory;
@@ -73,6 +77,7 @@ class TlsMaterialTest {
         switch (keys) {
             case "DSA" -> generator.initialize(1024);
             case "RSA" -> generator.initialize(2048);
+            case "EC" -> generator.initialize(521);
             default -> {}
         }
         KeyPair pair = generator.generateKeyPair();
@@ -142,6 +147,45 @@ class TlsMaterialTest {
         assertThat(server.getSession().getPeerCertificates())
                 .as("the node's own certificate, which it shows as a client")
                 .hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void anyKindOfKeyMeetsAnyOther(String version) throws Exception {
+        List<TlsMaterial> each =
+                List.of(
+                        TlsMaterial.load(selfSigned("RSA", "SHA256withRSA")),
+                        TlsMaterial.load(selfSigned("EC", "SHA512withECDSA")),
+                        TlsMaterial.load(selfSigned("Ed25519", "Ed25519")));
+        List<X509Certificate> ca = each.stream().map(one -> one.chain().getFirst()).toList();
+        for (TlsMaterial serving : each) {
+            PortTls port =
+                    PortTls.forNodes(
+                            new TlsMaterial(serving.chain(), serving.key(), ca, PeerCheck.NONE));
+            for (TlsMaterial calling : each) {
+                SwappableTls outgoing =
+                        new SwappableTls(
+                                new TlsMaterial(
+                                        calling.chain(), calling.key(), ca, PeerCheck.NONE));
+                SslContext context =
+                        SslContextBuilder.forClient()
+                                .sslProvider(outgoing.provider())
+                                .keyManager(outgoing.keyManager())
+                                .trustManager(outgoing.trustManager())
+                                .protocols(version)
+                                .build();
+                SSLEngine client =
+                        SignatureSchemes.acceptAll(context)
+                                .newEngine(ByteBufAllocator.DEFAULT, "n1", 1);
+                SSLEngine server = port.context().newEngine(ByteBufAllocator.DEFAULT);
+
+                assertThat(Handshake.between(client, server))
+                        .as(
+                                "%s calls %s",
+                                calling.key().getAlgorithm(), serving.key().getAlgorithm())
+                        .isTrue();
+            }
+        }
     }
 
     private static String pem(String type, byte[] content) {
