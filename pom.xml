@@ -33,19 +33,17 @@
     <!-- What grpc-core brings for protobuf-java-util as well. -->
     <gson.version>2.14.0</gson.version>
     <common.protos.version>2.81.0</common.protos.version>
-    <!-- 2.0.85 lacks its native jars. -->
-    <tcnative.version>2.0.81.Final</tcnative.version>
-    <!-- What grpc-netty brings; the native transport has to be of the same version. -->
-    <netty.version>4.2.17.Final</netty.version>
+    <!-- Newer than what grpc-netty asks for. netty's BOM also sets the version of its BoringSSL. -->
+    <netty.version>4.2.22.Final</netty.version>
     <tomlj.version>2.2.0</tomlj.version>
     <snakeyaml.version>2.6</snakeyaml.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <metrics.version>4.2.40</metrics.version>
     <bucket4j.version>8.19.0</bucket4j.version>
     <simpleclient.version>0.16.0</simpleclient.version>
-    <bouncycastle.version>1.81</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -81,6 +79,20 @@
         <groupId>io.grpc</groupId>
         <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>${bouncycastle.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -137,28 +149,6 @@
         <version>${rocksdb.version}</version>
       </dependency>
       <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-transport-classes-epoll</artifactId>
-        <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-transport-native-epoll</artifactId>
-        <version>${netty.version}</version>
-        <classifier>linux-x86_64</classifier>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-transport-native-epoll</artifactId>
-        <version>${netty.version}</version>
-        <classifier>linux-aarch_64</classifier>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-tcnative-boringssl-static</artifactId>
-        <version>${tcnative.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.tomlj</groupId>
         <artifactId>tomlj</artifactId>
         <version>${tomlj.version}</version>
@@ -192,11 +182,6 @@
         <groupId>io.prometheus</groupId>
         <artifactId>simpleclient_hotspot</artifactId>
         <version>${simpleclient.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcpkix-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>com.bucket4j</groupId>
@@ -312,6 +297,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>versions-maven-plugin</artifactId>
+          <version>2.25.2</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
