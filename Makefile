@@ -1,6 +1,6 @@
 # Thin calls: what they do is in scripts/ and in the poms. Each prints what it is doing.
 
-.PHONY: help quickstart build build-release test robustness kubernetes fuzz lint bench clean
+.PHONY: help quickstart build build-release test robustness kubernetes fuzz lint outdated bench clean
 .DEFAULT_GOAL := help
 
 help: ## show this help
@@ -38,6 +38,9 @@ lint: ## formatting, Error Prone, NullAway, shell syntax, systemd unit, Dockerfi
 	@echo "==> checking the systemd unit and the Dockerfile"
 	@scripts/lint-packaging
 	@echo "lint: no complaints"
+
+outdated: ## name the libraries, Go modules and the JDK that have newer releases
+	@scripts/outdated
 
 bench: ## etcd and Lattice side by side, warm and in their first minutes (ARGS="--quick" for a first impression)
 	@scripts/bench/run $(ARGS)
