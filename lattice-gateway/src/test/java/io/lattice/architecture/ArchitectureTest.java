@@ -17,6 +17,9 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.attribute.FileAttribute;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -283,6 +286,25 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule PACKAGES_OF_THE_GATEWAY_FORM_NO_CYCLE =
             slices().matching("io.lattice.gateway.(**)").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule A_NODE_NEEDS_NO_TEMPORARY_DIRECTORY =
+            noClasses()
+                    .that()
+                    .doNotHaveSimpleName("NativeLibrary")
+                    .should()
+                    .callMethod(File.class, "createTempFile", String.class, String.class)
+                    .orShould()
+                    .callMethod(
+                            Files.class,
+                            "createTempFile",
+                            String.class,
+                            String.class,
+                            FileAttribute[].class)
+                    .orShould()
+                    .callMethod(
+                            Files.class, "createTempDirectory", String.class, FileAttribute[].class)
+                    .because("/tmp may be read-only: a node writes only below its own directories");
 
     private static boolean isClosedPartOfRaft(JavaClass type) {
         JavaClass outermost = type;

@@ -58,6 +58,7 @@ public final class Main implements Runnable {
 
     private static NodeRunner.Node startNode(LatticeConfig config)
             throws IOException, InterruptedException {
+        ClassCacheCheck.warnIfUnused();
         LatticeNode.endWithoutMemory();
         LatticeNode node = LatticeNode.start(config);
         return new NodeRunner.Node() {

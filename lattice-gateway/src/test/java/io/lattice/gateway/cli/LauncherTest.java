@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,6 +39,32 @@ class LauncherTest {
         "-XX:+UseZGC, Z"
     })
     void theCollectorIsReplacedOnlyByAnother(String given, String collector) throws Exception {
+        assertThat(flags(given)).contains("-XX:+Use" + collector + "GC");
+    }
+
+    /// The class cache needs compressed references.
+    @Test
+    void theHeapOfALargeMachineKeepsCompressedReferences() throws Exception {
+        assertThat(flags("-XX:MaxRAM=1t")).contains("-XX:+UseCompressedOops");
+    }
+
+    @Test
+    void aLargerHeapCanBeAskedFor() throws Exception {
+        assertThat(flags("-Xmx64g")).contains("-XX:MaxHeapSize=" + (64L << 30));
+    }
+
+    /// It would be code for the processor of the machine that built the cache.
+    @Test
+    void noMachineCodeIsTakenFromTheClassCache() throws Exception {
+        Files.createSymbolicLink(home.resolve("runtime"), Path.of(System.getProperty("java.home")));
+        Files.createFile(home.resolve("lib/lattice.aot"));
+
+        assertThat(flags(""))
+                .contains("-XX:AOTCache=", "-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+    }
+
+    /// Returns the options that the runtime reports when the launcher is given these.
+    private String flags(String given) throws Exception {
         ProcessBuilder launcher =
                 new ProcessBuilder("sh", home.resolve("bin/lattice").toString())
                         .redirectErrorStream(true);
@@ -48,6 +75,6 @@ class LauncherTest {
         String told = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
         assertThat(java.waitFor()).as(told).isZero();
-        assertThat(told).contains("-XX:+Use" + collector + "GC");
+        return told;
     }
 }

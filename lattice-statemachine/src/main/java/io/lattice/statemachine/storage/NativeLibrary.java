@@ -5,11 +5,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
+import org.rocksdb.util.Environment;
 
-/// RocksDB's native library, which lies in a jar and has to be a file to be loaded.
+/// Loads RocksDB's native library. A distribution has it in `lib/native`, which is on
+/// `java.library.path`, so a node needs no temporary directory.
 ///
-/// RocksDB by itself leaves the file, 17 MB, in the temporary directory until the JVM ends in order. A killed one leaves it for good:
-/// a node that is killed again and again would fill the disk.
+/// Without a distribution the library is unpacked from its jar. RocksDB by itself would leave that
+/// file of 17 MB behind whenever the process is killed.
 final class NativeLibrary {
     private static boolean loaded;
 
@@ -17,11 +19,23 @@ final class NativeLibrary {
 
     /// Loads the library, once in a process, and leaves no file.
     ///
-    /// @throws StorageException if the temporary directory (`java.io.tmpdir`) can't take it
+    /// @throws StorageException if it has to be unpacked and `java.io.tmpdir` can't take it
+    @SuppressWarnings("restricted") // The launcher enables native access.
     static synchronized void load() {
         if (loaded) {
             return;
         }
+        try {
+            System.loadLibrary(Environment.getJniLibraryName("rocksdb"));
+        } catch (UnsatisfiedLinkError notInstalled) {
+            loadFromJar(notInstalled);
+        }
+        // Finds it loaded, and takes note.
+        RocksDB.loadLibrary();
+        loaded = true;
+    }
+
+    private static void loadFromJar(UnsatisfiedLinkError notInstalled) {
         try {
             Path directory = Files.createTempDirectory("lattice-rocksdb-");
             try {
@@ -32,14 +46,12 @@ final class NativeLibrary {
             }
         } catch (IOException e) {
             throw new StorageException(
-                    "RocksDB's library can't be unpacked into "
-                            + System.getProperty("java.io.tmpdir")
-                            + ": "
-                            + e.getMessage(),
+                    "RocksDB's library can't be loaded (%s) or unpacked into %s: %s"
+                            .formatted(
+                                    notInstalled.getMessage(),
+                                    System.getProperty("java.io.tmpdir"),
+                                    e.getMessage()),
                     e);
         }
-        // Finds it loaded, and takes note.
-        RocksDB.loadLibrary();
-        loaded = true;
     }
 }
