@@ -3,7 +3,10 @@ package io.lattice.gateway.cli;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.connections.EventLoops;
 import io.lattice.gateway.node.LatticeNode;
+import io.lattice.gateway.observability.VisibleText;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -50,10 +53,16 @@ public final class Main implements Runnable {
     public static void main(String[] arguments) {
         Logging.useLogback();
         EventLoops.fitToProcessors();
-        PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
-        PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+        PrintWriter out = terminal(System.out);
+        PrintWriter err = terminal(System.err);
         NodeRunner runner = new NodeRunner(Main::startNode, HostProcess.REAL);
         System.exit(run(out, err, System.getenv(), runner, arguments));
+    }
+
+    /// Keys and names from a cluster or a file must not act on the terminal that shows them.
+    private static PrintWriter terminal(OutputStream stream) {
+        return new PrintWriter(
+                VisibleText.writer(new OutputStreamWriter(stream, StandardCharsets.UTF_8)), true);
     }
 
     private static NodeRunner.Node startNode(LatticeConfig config)
