@@ -128,7 +128,7 @@ final class HostedGroup {
         tenantPools.add(name, raft);
         Headers headers =
                 new Headers(
-                        RaftMapping.clusterId(config, placement),
+                        RaftMapping.clusterId(config, placement, member),
                         raft.view().raftId(),
                         raft.view()::term);
         raft.answerWith(headers);
