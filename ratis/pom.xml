@@ -154,7 +154,9 @@
                       <include name="META-INF/NOTICE"/>
                       <include name="ratis-version.properties"/>
                       <exclude name="org/apache/ratis/server/impl/Candidacy.class"/>
+                      <exclude name="org/apache/ratis/server/impl/TransactionManager.class"/>
                       <exclude name="org/apache/ratis/server/impl/VoteContext*.class"/>
+                      <exclude name="org/apache/ratis/server/raftlog/segmented/CacheInvalidationPolicy*.class"/>
                       <exclude name="org/apache/ratis/util/AwaitForSignal.class"/>
                       <exclude name="org/apache/ratis/util/JmxRegister.class"/>
                       <exclude name="org/apache/ratis/util/TimeoutTimer*.class"/>

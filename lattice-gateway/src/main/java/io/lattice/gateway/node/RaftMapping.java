@@ -21,7 +21,6 @@ import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.gateway.security.TlsReloader;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +29,6 @@ final class RaftMapping {
     /// Commands wait in memory: bounded by bytes too, since one may have the size of the request limit.
     private static final long QUEUE_BYTES_MAX =
             Math.clamp(Runtime.getRuntime().maxMemory() / 8, 8L << 20, 64L << 20);
-
-    /// A node that is sent the whole state isn't given up sooner: it would be sent all of it again.
-    private static final Duration SILENCE_MIN = Duration.ofSeconds(10);
-
-    /// In election timeouts, for the same.
-    private static final int SILENCE_TIMEOUTS = 5;
 
     private RaftMapping() {}
 
@@ -128,8 +121,7 @@ final class RaftMapping {
                         config.raft().electionTimeoutMax(),
                         config.raft().segmentSizeBytes(),
                         config.raft().logRetainedEntries(),
-                        RatisSettings.SYNC_PAUSE,
-                        silenceMax(config.raft().electionTimeoutMax())),
+                        RatisSettings.SYNC_PAUSE),
                 new WriteSettings(
                         config.limits().requestTimeout(),
                         batching.maxBatchCommands(),
@@ -153,12 +145,6 @@ final class RaftMapping {
     static CorruptionCheck.Settings corruptionCheck(LatticeConfig config) {
         return new CorruptionCheck.Settings(
                 config.raft().corruptionCheckAtStart(), config.raft().corruptionCheckInterval());
-    }
-
-    private static Duration silenceMax(Duration electionTimeoutMax) {
-        // Duration would multiply by way of BigDecimal, which takes a start 20 ms.
-        Duration elections = Duration.ofMillis(SILENCE_TIMEOUTS * electionTimeoutMax.toMillis());
-        return elections.compareTo(SILENCE_MIN) > 0 ? elections : SILENCE_MIN;
     }
 
     private static HostPort address(Manifest.Replica replica) {

@@ -30,6 +30,10 @@ final class GroupLog {
     private final DelayedSync syncs;
     private final VoterNode voter;
     private final RecoveringVoter recovery;
+
+    /// Whether this identity has given up its log, and the new log hasn't reached its return yet.
+    private final BooleanSupplier emptied;
+
     private final RaftView view;
     private final BiConsumer<String, Throwable> fatal;
 
@@ -47,6 +51,7 @@ final class GroupLog {
             long process)
             throws IOException {
         this.view = view;
+        this.emptied = () -> host.identity().founders().isEmptied(group.id());
         this.fatal = host.fatal();
         NodeSettings settings = host.settings().node();
         this.folders = new RaftFolders(settings.walDirectory(), group.id());
@@ -99,7 +104,7 @@ final class GroupLog {
     /// @param term of the last entry in the candidate's log
     /// @param index of that entry
     boolean maySupport(long term, long index) {
-        return recovery.maySupport(term, index);
+        return !emptied.getAsBoolean() && recovery.maySupport(term, index);
     }
 
     /// Called by the Raft ticker while the group is open.

@@ -204,6 +204,11 @@ public final class RaftHost implements AutoCloseable {
         }
 
         @Override
+        public List<LogAppenders> allAppenders() {
+            return groups.values().stream().map(GroupMember::appenders).toList();
+        }
+
+        @Override
         public boolean maySupport(RaftGroupId group, long term, long index) {
             GroupMember member = groups.get(group);
             return member == null || member.log().maySupport(term, index);

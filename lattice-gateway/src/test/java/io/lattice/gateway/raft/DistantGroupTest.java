@@ -54,8 +54,7 @@ class DistantGroupTest {
                                 electionMax,
                                 ratis.segmentSizeBytes(),
                                 ratis.logRetainedEntries(),
-                                ratis.syncPause(),
-                                ratis.silenceMax()),
+                                ratis.syncPause()),
                         near.raft().writes(),
                         null),
                 TestNode.settings(root, nodeId, addresses).group());

@@ -43,8 +43,7 @@ final class PowerLoss {
                                         ratis.electionTimeoutMax(),
                                         SEGMENT_BYTES,
                                         ratis.logRetainedEntries(),
-                                        pause,
-                                        ratis.silenceMax()),
+                                        pause),
                                 plan.raft().writes(),
                                 plan.raft().tls()),
                         plan.group())

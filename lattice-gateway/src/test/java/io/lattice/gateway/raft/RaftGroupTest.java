@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
+import io.lattice.gateway.raft.ratis.RatisServer;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.server.leader.LogAppender;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -172,7 +172,6 @@ class RaftGroupTest {
         await().atMost(LIMIT)
                 .until(() -> sender.getFollower().getLastRpcResponseTime().elapsedTimeMs() > 1_500);
 
-        // Ratis counts a call for each turn of the sender's loop, sent or not.
         assertThat(sender.getCallId() - asked).isLessThan(1_000);
         long later = sender.getCallId();
         await().atMost(LIMIT).until(() -> sender.getCallId() > later + 1);
@@ -231,15 +230,18 @@ class RaftGroupTest {
         TestNode away = follower();
         String name = away.settings().nodeId();
         nodes.awaitLeader().put("before", "1");
+        String awayId = away.node().view().raftId();
         long lastSeen = away.node().view().lastIndex();
         nodes.stop(away);
 
         TestNode leader = fillUntilPurged(lastSeen + 1);
         LogAppender sender = sender(leader, away);
-        try (LogLines log = LogLines.of(GrpcLogAppender.class)) {
+        try (LogLines log = LogLines.of(RatisServer.class.getPackage())) {
             long asked = sender.getCallId();
             await().atMost(LIMIT).until(() -> sender.getCallId() >= asked + 10);
-            assertThat(log.countWith("send snapshot")).as("snapshots for nobody").isZero();
+            assertThat(log.count(line -> line.contains("snapshot") && line.contains(awayId)))
+                    .as("snapshots for nobody")
+                    .isZero();
         }
         nodes.start(name);
 

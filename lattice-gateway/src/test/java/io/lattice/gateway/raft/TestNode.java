@@ -175,8 +175,7 @@ public final class TestNode implements AutoCloseable {
                         Duration.ofMillis(1_000),
                         1 << 16,
                         10,
-                        RatisSettings.SYNC_PAUSE,
-                        Duration.ofSeconds(3)),
+                        RatisSettings.SYNC_PAUSE),
                 new WriteSettings(
                         Duration.ofSeconds(CALL_SECONDS),
                         1_000,

@@ -15,6 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -33,22 +35,21 @@ import org.jspecify.annotations.Nullable;
 ///     db.new/                       a database being made out of a checkpoint; renamed to db when it is whole
 ///     db.old/                       the database that db.new replaced, until it is deleted
 ///     snapshots/checkpoint-T-I/     complete checkpoints, term and index of the last entry in them
-///     tmp/                          a checkpoint being made or received
+///     tmp/                          a checkpoint being made, and a [PartialSnapshot]
 ///     committed                     the [CommitMark]
 ///
 /// Ratis replaces the whole `snapshots` folder by a rename when it installs a leader's snapshot, so nothing that
 /// lives is in it. The latest checkpoint is held in memory, since Ratis asks for it at every append.
 final class CheckpointStorage implements StateMachineStorage {
-    private static final Pattern NAME = Pattern.compile("checkpoint-(\\d+)-(\\d+)");
-
-    /// Ratis writes such a file beside each file that it received.
+    /// Earlier versions wrote such a file beside each file that they received.
     private static final String DIGEST_SUFFIX = ".md5";
 
     private static final String TABLE_SUFFIX = ".sst";
 
-    /// Older checkpoints stay for a while, since Ratis may still be sending them to a follower and doesn't say when
-    /// it is done. They share their table files, so they cost what compactions have rewritten since: together no more than
-    /// the database takes, or [#PINNED_BYTES_MIN].
+    /// Older checkpoints stay for a while, so that a transfer can be continued after a restart or a
+    /// change of leader, which end every [FollowerHold]. They share their table files, so they cost
+    /// what compactions have rewritten since: together no more than the database takes, or
+    /// [#PINNED_BYTES_MIN].
     private static final Duration RETAINED_AGE = Duration.ofMinutes(30);
 
     private static final int RETAINED_MIN = 3;
@@ -61,14 +62,27 @@ final class CheckpointStorage implements StateMachineStorage {
     private final Path root;
     private volatile @Nullable SnapshotInfo latest;
 
-    /// What had been received when the last snapshot was whole: that one, and what broke off before it.
-    private volatile List<Path> received = List.of();
+    private final Set<FollowerHold> holds = ConcurrentHashMap.newKeySet();
+    private final SnapshotReceiver receiver;
 
-    /// Whether Ratis is about to move one of them out of tmp, which isn't durable yet.
-    private volatile boolean placing;
+    /// Checkpoints before this entry are deleted as soon as no follower holds them. Guarded by this.
+    private long obsoleteBefore;
+
+    /// What tmp held when the last snapshot was complete, until Ratis' move out of tmp is durable.
+    private volatile List<Path> placing = List.of();
 
     CheckpointStorage(Path root) {
         this.root = root;
+        this.receiver = new SnapshotReceiver(tmp());
+    }
+
+    SnapshotReceiver receiver() {
+        return receiver;
+    }
+
+    /// The open holds of this node's followers.
+    Set<FollowerHold> holds() {
+        return holds;
     }
 
     Path database() {
@@ -109,14 +123,14 @@ final class CheckpointStorage implements StateMachineStorage {
     /// file system: the move must be durable by then.
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
-        if (placing && received.stream().anyMatch(Files::notExists)) {
+        if (!placing.isEmpty() && placing.stream().anyMatch(Files::notExists)) {
             try {
                 FileTrees.sync(root);
                 FileTrees.sync(tmp());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            placing = false;
+            placing = List.of();
         }
         return latest;
     }
@@ -136,9 +150,10 @@ final class CheckpointStorage implements StateMachineStorage {
         // Nothing: publish() deletes what it supersedes.
     }
 
-    /// Forgets checkpoints that the last process left half made or half received. Not while Ratis may be receiving one.
+    /// Deletes what the last process left half made, except a snapshot that can be continued. Called
+    /// before any snapshot is received.
     void discardUnfinished() throws IOException {
-        FileTrees.delete(tmp());
+        receiver.recover();
     }
 
     /// Brings the folders into a state from which the database can be opened, whatever instant the last process
@@ -147,11 +162,7 @@ final class CheckpointStorage implements StateMachineStorage {
         FileTrees.createDirectories(root);
         Files.createDirectories(snapshots());
         Files.createDirectories(tmp());
-        for (Path brokenOff : received) {
-            FileTrees.delete(brokenOff);
-        }
-        received = List.of();
-        placing = false;
+        placing = List.of();
         deleteReplacedSnapshots();
         FileTrees.delete(databaseNew());
         if (Files.exists(databaseOld()) && !Files.exists(database())) {
@@ -175,18 +186,9 @@ final class CheckpointStorage implements StateMachineStorage {
         }
     }
 
-    /// Makes the snapshot that Ratis has received into tmp survive a power loss. Ratis moves it out of there next; whatever else
-    /// was received there broke off, and the next [#recover] deletes it. A snapshot that begins to arrive later is none of that.
-    /// A checkpoint that is being made beside it isn't looked at: its files come and go.
-    void syncReceived() throws IOException {
-        try (Stream<Path> entries = Files.list(tmp())) {
-            received = entries.filter(CheckpointStorage::isReceived).toList();
-        }
-        for (Path snapshot : received) {
-            FileTrees.syncAll(snapshot);
-        }
-        FileTrees.sync(tmp());
-        placing = true;
+    /// Notes that Ratis is about to move a complete and synced snapshot out of tmp.
+    void expectPlacing() throws IOException {
+        placing = FileTrees.list(tmp()).stream().filter(CheckpointStorage::isReceived).toList();
     }
 
     private static boolean isReceived(Path entry) {
@@ -199,24 +201,19 @@ final class CheckpointStorage implements StateMachineStorage {
     }
 
     private List<Checkpoint> list() throws IOException {
-        List<Checkpoint> found = new ArrayList<>();
-        if (!Files.isDirectory(snapshots())) {
-            return found;
-        }
-        try (Stream<Path> entries = Files.list(snapshots())) {
-            for (Path entry : (Iterable<Path>) entries::iterator) {
-                Matcher name = NAME.matcher(entry.getFileName().toString());
-                if (name.matches()) {
-                    found.add(
-                            new Checkpoint(
-                                    entry,
-                                    new LogPosition(
-                                            Long.parseLong(name.group(1)),
-                                            Long.parseLong(name.group(2)))));
-                }
+        return Checkpoint.allIn(snapshots());
+    }
+
+    /// Returns a certain checkpoint if it exists, and otherwise the newest one.
+    synchronized SnapshotInfo find(@Nullable TermIndex preferred) throws IOException {
+        for (Checkpoint checkpoint : list()) {
+            LogPosition last = checkpoint.position();
+            if (TermIndex.valueOf(last.term(), last.index()).equals(preferred)) {
+                return describe(checkpoint);
             }
         }
-        return found;
+        return describe(
+                newest().orElseThrow(() -> new IOException(snapshots() + " has no checkpoint")));
     }
 
     /// A folder that doesn't exist yet, for a checkpoint to be made in.
@@ -228,7 +225,7 @@ final class CheckpointStorage implements StateMachineStorage {
 
     /// Makes the checkpoint in `made` durable, and the one that Ratis sends to followers from now on.
     void publish(Path made, LogPosition position) throws IOException {
-        Path target = snapshots().resolve("checkpoint-" + position.term() + "-" + position.index());
+        Path target = snapshots().resolve(Checkpoint.name(position));
         if (Files.exists(target)) {
             FileTrees.delete(made);
         } else {
@@ -245,16 +242,15 @@ final class CheckpointStorage implements StateMachineStorage {
         deleteSuperseded();
     }
 
-    void deleteAllButNewest() throws IOException {
+    /// Deletes all checkpoints except the newest; one that is being sent is deleted after that.
+    synchronized void deleteAllButNewest() throws IOException {
         SnapshotInfo newest = latest;
-        for (Checkpoint checkpoint : list()) {
-            if (newest != null && checkpoint.position().index() < newest.getIndex()) {
-                FileTrees.delete(checkpoint.path());
-            }
-        }
+        obsoleteBefore = newest == null ? 0 : newest.getIndex();
+        deleteSuperseded();
     }
 
-    private void deleteSuperseded() throws IOException {
+    /// Deletes the older checkpoints that are neither retained nor held for a follower.
+    synchronized void deleteSuperseded() throws IOException {
         List<Checkpoint> all = list();
         all.sort(Comparator.comparingLong(c -> -c.position().index()));
         Map<String, Long> live = tables(database());
@@ -266,7 +262,11 @@ final class CheckpointStorage implements StateMachineStorage {
             pinned.keySet().removeAll(live.keySet());
             Instant since = Files.getLastModifiedTime(checkpoint).toInstant();
             boolean young = since.plus(RETAINED_AGE).isAfter(Instant.now());
-            if (i >= RETAINED_MIN && (!young || i >= RETAINED_MAX || total(pinned) > allowed)) {
+            long index = all.get(i).position().index();
+            boolean retained =
+                    i < RETAINED_MIN || (young && i < RETAINED_MAX && total(pinned) <= allowed);
+            if ((!retained || index < obsoleteBefore)
+                    && holds.stream().noneMatch(hold -> hold.checkpoint() == index)) {
                 FileTrees.delete(checkpoint);
             }
         }
@@ -304,7 +304,7 @@ final class CheckpointStorage implements StateMachineStorage {
                     continue;
                 }
                 Path target = databaseNew().resolve(name);
-                if (name.endsWith(TABLE_SUFFIX) || name.endsWith(".blob")) {
+                if (Checkpoint.isImmutable(file)) {
                     // Never written again: one copy on disk serves both.
                     Files.createLink(target, file);
                 } else {
@@ -328,7 +328,6 @@ final class CheckpointStorage implements StateMachineStorage {
         try (Stream<Path> entries = Files.list(checkpoint.path())) {
             for (Path file : (Iterable<Path>) entries::iterator) {
                 if (!file.getFileName().toString().endsWith(DIGEST_SUFFIX)) {
-                    // Without a digest Ratis computes it while it sends.
                     files.add(new FileInfo(file, null));
                 }
             }
@@ -341,5 +340,31 @@ final class CheckpointStorage implements StateMachineStorage {
     }
 
     /// A complete checkpoint and the position of the last entry in it.
-    record Checkpoint(Path path, LogPosition position) {}
+    record Checkpoint(Path path, LogPosition position) {
+        private static final Pattern NAME = Pattern.compile("checkpoint-(\\d+)-(\\d+)");
+
+        /// The name of a checkpoint's folder.
+        static String name(LogPosition position) {
+            return "checkpoint-" + position.term() + "-" + position.index();
+        }
+
+        static List<Checkpoint> allIn(Path folder) throws IOException {
+            List<Checkpoint> found = new ArrayList<>();
+            for (Path entry : FileTrees.list(folder)) {
+                Matcher name = NAME.matcher(entry.getFileName().toString());
+                if (name.matches()) {
+                    long term = Long.parseLong(name.group(1));
+                    long index = Long.parseLong(name.group(2));
+                    found.add(new Checkpoint(entry, new LogPosition(term, index)));
+                }
+            }
+            return found;
+        }
+
+        /// Whether RocksDB never changes a file once it is written.
+        static boolean isImmutable(Path file) {
+            String name = file.getFileName().toString();
+            return name.endsWith(TABLE_SUFFIX) || name.endsWith(".blob");
+        }
+    }
 }

@@ -5,13 +5,16 @@ import io.lattice.proto.command.Proposal;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.function.CheckedRunnable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +46,7 @@ final class Checkpointer {
     private final Owner owner;
     private final ExecutorService thread = OnDemandThread.named("lattice-checkpointer");
     private final AtomicBoolean busy = new AtomicBoolean();
+    private final AtomicBoolean discarding = new AtomicBoolean();
 
     /// Held while a checkpoint is made and while the database is replaced.
     private final ReentrantLock database = new ReentrantLock();
@@ -78,6 +82,7 @@ final class Checkpointer {
     ///
     /// @param bytes its size in the log
     void applied(StateStore store, LogPosition position, CommandBatch batch, int bytes) {
+        discardOvertaken(position.index());
         unflushedCommands++;
         for (Proposal proposal : batch.getProposalsList()) {
             unflushedCommands += proposal.getCommandsCount();
@@ -102,6 +107,38 @@ final class Checkpointer {
                 bytesSinceCheckpoint = 0;
             }
             thread.execute(() -> save(store, checkpoint));
+        }
+    }
+
+    /// Deletes a partial snapshot that the state has reached by the log, from another leader for example.
+    private void discardOvertaken(long applied) {
+        if (storage.receiver().isOvertakenBy(applied) && discarding.compareAndSet(false, true)) {
+            cleanUp(() -> {
+                discarding.set(false);
+                storage.receiver().discardOvertaken(applied);
+            });
+        }
+    }
+
+    /// Returns a hold that keeps nothing yet.
+    FollowerHold newHold() {
+        FollowerHold hold = new FollowerHold(storage, () -> cleanUp(storage::deleteSuperseded));
+        storage.holds().add(hold);
+        return hold;
+    }
+
+    /// Deletes files in the background. What a failure leaves behind only takes space.
+    private void cleanUp(CheckedRunnable<IOException> deletion) {
+        try {
+            thread.execute(() -> {
+                try {
+                    deletion.run();
+                } catch (IOException | UncheckedIOException e) {
+                    LOG.warn("files that are no longer needed were not deleted", e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the state machine is closed, so files are left to the next start", e);
         }
     }
 
@@ -172,8 +209,8 @@ final class Checkpointer {
         }
     }
 
-    /// Makes a checkpoint on this thread and forgets all others: they keep on the disk what the database has left behind. A
-    /// follower that is being sent one of them gets the new one.
+    /// Makes a checkpoint on this thread and deletes all others, which keep on the disk what the
+    /// database has left behind. A checkpoint that is being sent is deleted after its transfer.
     void renew(StateStore store) throws IOException {
         database.lock();
         try {
@@ -194,9 +231,15 @@ final class Checkpointer {
         }
         RaftLog log = owner.log();
         long last = log.getNextIndex() - 1;
+        long held =
+                storage.holds().stream()
+                        .mapToLong(FollowerHold::firstEntry)
+                        .min()
+                        .orElse(FollowerHold.NONE);
         long expendable =
                 Math.min(
-                        bounds.expendable(owner.segments(), last, store.sizeBytes()), checkpointed);
+                        bounds.expendable(owner.segments(), last, store.sizeBytes(), held),
+                        checkpointed);
         if (expendable < 0) {
             return;
         }

@@ -141,6 +141,16 @@ public final class LatticeStateMachine extends BaseStateMachine {
         checkpointer.readyForNewcomer(store());
     }
 
+    /// Returns a hold for one follower of this node, which keeps nothing yet. The caller closes it.
+    public FollowerHold newHold() {
+        return checkpointer.newHold();
+    }
+
+    /// Stores the snapshots that leaders send to this node.
+    public SnapshotReceiver snapshotReceiver() {
+        return storage.receiver();
+    }
+
     /// Where the changes of the state can be watched. It stays the same when the store is replaced.
     public WatchHub watches() {
         return watches;
@@ -174,6 +184,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         storage.discardUnfinished();
         getLifeCycle().startAndTransition(this::openStore, IOException.class);
         requireNoGap();
+        storage.receiver().discardOvertaken(applied().index());
         Path current = raftStorage.getStorageDir().getCurrentDir().toPath();
         segments = current;
         dropOutrunLog(current);
@@ -228,17 +239,17 @@ public final class LatticeStateMachine extends BaseStateMachine {
         FileTrees.sync(current);
     }
 
-    /// Ratis has received a leader's snapshot whole, and will purge the log that it covers at once, perhaps before
-    /// [#reinitialize] runs: what was received must be durable now. The updater may still apply entries meanwhile,
-    /// so the store stays open.
+    /// A leader's snapshot is complete and synced. Ratis puts it in place next, and purges the log
+    /// that it covers, perhaps before [#reinitialize] runs. The updater may still apply entries
+    /// meanwhile, so the store stays open.
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);
         installing = true;
         try {
-            storage.syncReceived();
+            storage.expectPlacing();
         } catch (IOException | RuntimeException e) {
-            listener.failed("a received snapshot can't be made durable", e);
+            listener.failed("a received snapshot can't be found", e);
         }
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }

@@ -16,6 +16,11 @@ import java.util.stream.Stream;
 /// Entries may be a million times as large as others, so the log is bounded in bytes too: it may take as much as the state, since a
 /// follower that misses more is served sooner by a snapshot, but never less or more than the bounds here.
 ///
+/// More is kept for a follower that is catching up ([FollowerHold]): up to twice the size of the
+/// state or [#HELD_BYTES_MIN], whichever is more, but no more than remains free on the log's disk and
+/// no more than one entry for each [#HEAP_BYTES_PER_HELD_ENTRY] of the heap. A follower that needs
+/// more than that gets a newer snapshot.
+///
 /// @param checkpointEntries log entries between two checkpoints
 /// @param retainedEntries newest entries that are kept, if their bytes allow it
 public record LogBounds(long checkpointEntries, long retainedEntries) {
@@ -24,6 +29,10 @@ public record LogBounds(long checkpointEntries, long retainedEntries) {
 
     static final long RETAINED_BYTES_MIN = 128L << 20;
     static final long RETAINED_BYTES_MAX = 512L << 20;
+    static final long HELD_BYTES_MIN = 1L << 30;
+
+    /// Ratis keeps a record of each entry on the heap, which must remain a small part of it.
+    static final long HEAP_BYTES_PER_HELD_ENTRY = 512;
 
     private static final Pattern SEGMENT = Pattern.compile("log_(?:(\\d+)-(\\d+)|inprogress_\\d+)");
 
@@ -35,7 +44,8 @@ public record LogBounds(long checkpointEntries, long retainedEntries) {
     /// @param segments the folder with the log, which may change meanwhile
     /// @param lastIndex of the log
     /// @param stateBytes what the state takes on disk
-    long expendable(Path segments, long lastIndex, long stateBytes) throws IOException {
+    /// @param held the oldest entry that a follower needs, or [FollowerHold#NONE]
+    long expendable(Path segments, long lastIndex, long stateBytes, long held) throws IOException {
         long bytesMax = Math.clamp(stateBytes, RETAINED_BYTES_MIN, RETAINED_BYTES_MAX);
         List<Closed> closed = new ArrayList<>();
         long bytes = 0;
@@ -54,13 +64,29 @@ public record LogBounds(long checkpointEntries, long retainedEntries) {
             }
         }
         closed.sort(Comparator.comparingLong(Closed::last).reversed());
+        long usual = -1;
+        long heldBytes = bytes;
+        long beforeHeld = -1;
         for (Closed segment : closed) {
             bytes += segment.bytes();
             if (bytes > bytesMax || lastIndex - segment.last() >= retainedEntries) {
-                return segment.last();
+                usual = Math.max(usual, segment.last());
+            }
+            if (segment.last() >= held) {
+                heldBytes = bytes;
+            } else {
+                beforeHeld = Math.max(beforeHeld, segment.last());
             }
         }
-        return -1;
+        return usual >= held && mayHold(segments, lastIndex - held, heldBytes, stateBytes)
+                ? beforeHeld
+                : usual;
+    }
+
+    private static boolean mayHold(Path segments, long entries, long bytes, long stateBytes) {
+        return entries <= Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_HELD_ENTRY
+                && bytes <= Math.max(HELD_BYTES_MIN, 2 * stateBytes)
+                && bytes <= segments.toFile().getUsableSpace();
     }
 
     private static long sizeOf(Path file) throws IOException {

@@ -59,6 +59,16 @@ public final class FileTrees {
         sync(file.resolveSibling(""));
     }
 
+    /// Returns the entries of a folder; none if it doesn't exist.
+    public static List<Path> list(Path folder) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(folder)) {
+            return entries.toList();
+        }
+    }
+
     /// Deletes `root` and what is below it; nothing to do if it doesn't exist.
     public static void delete(Path root) throws IOException {
         if (!Files.exists(root)) {

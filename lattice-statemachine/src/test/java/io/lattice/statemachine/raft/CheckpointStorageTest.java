@@ -9,11 +9,12 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What becomes of a leader's snapshots while Ratis receives them, as Ratis moves the folders.
+/// Which checkpoints stay on the disk.
 class CheckpointStorageTest {
     @TempDir Path root;
     private CheckpointStorage storage;
@@ -25,65 +26,59 @@ class CheckpointStorageTest {
         storage.recover();
     }
 
-    /// As Ratis makes it for one transfer.
-    private Path receive(String request, String checkpoint) throws IOException {
-        Path folder = root.resolve("tmp/snapshot-" + request);
-        Files.createDirectories(folder.resolve(checkpoint));
-        Files.writeString(folder.resolve(checkpoint).resolve("CURRENT"), "MANIFEST-1");
-        return folder;
-    }
-
-    private void putInPlace(Path received) throws IOException {
-        FileTrees.delete(root.resolve("snapshots"));
-        Files.move(received, root.resolve("snapshots"));
-    }
-
     @Test
-    void theNextSnapshotMayArriveWhileOneIsTakenUp() throws IOException {
-        Path brokenOff = receive("a", "checkpoint-1-10");
-        Path whole = receive("b", "checkpoint-1-20");
-        storage.syncReceived();
-        putInPlace(whole);
-        Path next = receive("c", "checkpoint-1-30");
-
-        storage.recover();
-
-        assertThat(storage.newest().orElseThrow().position().index()).isEqualTo(20);
-        assertThat(brokenOff).doesNotExist();
-        assertThat(next.resolve("checkpoint-1-30/CURRENT")).exists();
-
-        storage.syncReceived();
-        putInPlace(next);
-        storage.recover();
-
-        assertThat(storage.newest().orElseThrow().position().index()).isEqualTo(30);
-    }
-
-    @Test
-    void aCheckpointThatIsBeingMadeMeanwhileDoesNotMatter() throws IOException {
-        Path whole = receive("a", "checkpoint-1-20");
-        Path making = storage.scratch("checkpoint");
-        Files.createDirectory(making);
-        // What is gone when it is looked at.
-        Files.createSymbolicLink(making.resolve("000012.sst"), root.resolve("gone"));
-
-        storage.syncReceived();
-        putInPlace(whole);
-        storage.recover();
-
-        assertThat(storage.newest().orElseThrow().position().index()).isEqualTo(20);
-        assertThat(making).isDirectory();
-    }
-
-    @Test
-    void aStartForgetsWhatTheLastProcessDidNotFinish() throws IOException {
-        Path brokenOff = receive("a", "checkpoint-1-10");
+    void aStartDeletesWhatTheLastProcessDidNotFinish() throws IOException {
+        table(storage.scratch("checkpoint").resolve("000001.sst"), 1);
+        table(root.resolve("tmp/snapshot-of-an-earlier-version/checkpoint-1-10/000001.sst"), 1);
 
         storage.discardUnfinished();
         storage.recover();
 
-        assertThat(brokenOff).doesNotExist();
-        assertThat(storage.scratch("checkpoint").getParent()).isDirectory();
+        assertThat(root.resolve("tmp")).isEmptyDirectory();
+    }
+
+    @Test
+    void aCheckpointThatIsBeingSentOutlivesADefragmentation() throws IOException {
+        Checkpointer checkpointer = new Checkpointer(storage, new LogBounds(1, 0), null);
+        FollowerHold hold = checkpointer.newHold();
+        Path sent = publish(10);
+        hold.keepCheckpoint(null);
+        Path between = publish(20);
+        Path newest = publish(30);
+
+        storage.deleteAllButNewest();
+
+        assertThat(sent).exists();
+        assertThat(between).doesNotExist();
+
+        hold.keepLogFrom(10);
+        checkpointer.close();
+
+        assertThat(FileTrees.list(root.resolve("snapshots"))).containsExactly(newest);
+    }
+
+    @Test
+    void aCheckpointThatIsBeingSentOutlivesAnyNumberOfNewerOnes() throws IOException {
+        FollowerHold hold = new FollowerHold(storage, () -> {});
+        storage.holds().add(hold);
+        Path sent = publish(1);
+        publish(2);
+        assertThat(hold.keepCheckpoint(TermIndex.valueOf(1, 1)).getIndex()).isEqualTo(1);
+
+        for (int index = 3; index < 25; index++) {
+            publish(index);
+        }
+
+        assertThat(sent).exists();
+        assertThat(hold.keepCheckpoint(TermIndex.valueOf(1, 2)).getIndex()).isEqualTo(24);
+    }
+
+    private Path publish(long index) throws IOException {
+        Files.createDirectories(storage.database());
+        Path made = storage.scratch("checkpoint");
+        table(made.resolve("000001.sst"), 1);
+        storage.publish(made, new LogPosition(1, index));
+        return root.resolve("snapshots/checkpoint-1-" + index);
     }
 
     /// Five checkpoints, each with a table that the database has no more.

@@ -32,7 +32,39 @@ class LogBoundsTest {
     }
 
     private long expendable(long retainedEntries, long stateBytes) throws IOException {
-        return new LogBounds(1, retainedEntries).expendable(segments, 420, stateBytes);
+        return new LogBounds(1, retainedEntries)
+                .expendable(segments, 420, stateBytes, FollowerHold.NONE);
+    }
+
+    @Test
+    void whatAFollowerHoldsIsKept() throws IOException {
+        LogBounds bounds = new LogBounds(1, 0);
+
+        assertThat(bounds.expendable(segments, 420, 0, 400)).isEqualTo(399);
+        assertThat(bounds.expendable(segments, 420, 0, 399)).isEqualTo(299);
+        assertThat(bounds.expendable(segments, 420, 0, 100)).isEqualTo(99);
+        assertThat(bounds.expendable(segments, 420, 0, 99)).isEqualTo(-1);
+    }
+
+    @Test
+    void aHoldOfTooManyBytesKeepsNothing() throws IOException {
+        try (RandomAccessFile file =
+                new RandomAccessFile(segments.resolve("log_100-199").toFile(), "rw")) {
+            file.setLength(LogBounds.HELD_BYTES_MIN);
+        }
+
+        assertThat(new LogBounds(1, 0).expendable(segments, 420, 0, 200)).isEqualTo(199);
+        assertThat(new LogBounds(1, 0).expendable(segments, 420, 0, 199)).isEqualTo(399);
+    }
+
+    @Test
+    void aHoldOfTooManyEntriesKeepsNothing() throws IOException {
+        long entriesMax = Runtime.getRuntime().maxMemory() / LogBounds.HEAP_BYTES_PER_HELD_ENTRY;
+
+        assertThat(new LogBounds(1, 0).expendable(segments, 200 + entriesMax, 0, 200))
+                .isEqualTo(199);
+        assertThat(new LogBounds(1, 0).expendable(segments, 201 + entriesMax, 0, 200))
+                .isEqualTo(399);
     }
 
     @Test

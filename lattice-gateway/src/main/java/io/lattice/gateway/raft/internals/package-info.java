@@ -1,4 +1,5 @@
-/// What Ratis keeps to itself, read by its fields' names. Thread-safe; a Ratis without such a field ends the start.
+/// The private members of Ratis that Lattice reaches by reflection. Thread-safe. A node doesn't start
+/// if one is missing or has another type.
 @NullMarked
 package io.lattice.gateway.raft.internals;
 

@@ -1,12 +1,10 @@
 package io.lattice.gateway.raft.leader;
 
-import io.lattice.gateway.raft.internals.RatisField;
+import io.lattice.gateway.raft.internals.RatisInternals;
 import io.lattice.gateway.raft.ratis.RaftView;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
-import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,12 +19,6 @@ import org.slf4j.LoggerFactory;
 /// Belongs to the Raft ticker.
 public final class LeakedRequests {
     private static final Logger LOG = LoggerFactory.getLogger(LeakedRequests.class);
-    private static final String RATIS = "org.apache.ratis.server.impl.";
-    private static final RatisField ROLE = RatisField.of(RATIS + "RaftServerImpl", "role");
-    private static final RatisField FOLLOWER = RatisField.of(RATIS + "RoleInfo", "followerState");
-    private static final RatisField HEARD = RatisField.of(RATIS + "FollowerState", "lastRpcTime");
-    private static final RatisField UNDER_WAY =
-            RatisField.of(RATIS + "FollowerState", "outstandingOp");
 
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -61,15 +53,12 @@ public final class LeakedRequests {
 
     /// The count of requests under way if it has one that is surely none.
     private @Nullable AtomicInteger find() {
-        Object role = ROLE.find(view.division());
-        Object follower = role == null ? null : FOLLOWER.find(role);
-        Object state = follower instanceof AtomicReference<?> reference ? reference.get() : null;
-        return state != null
-                        && HEARD.find(state) instanceof Timestamp heard
-                        && heard.elapsedTimeMs() > silenceMsMax
-                        && UNDER_WAY.find(state) instanceof AtomicInteger underWay
-                        && underWay.get() != 0
-                ? underWay
-                : null;
+        Object state = RatisInternals.FOLLOWER.get(RatisInternals.ROLE.get(view.division())).get();
+        if (state == null
+                || RatisInternals.LAST_REQUEST.get(state).elapsedTimeMs() <= silenceMsMax) {
+            return null;
+        }
+        AtomicInteger inFlight = RatisInternals.REQUESTS_IN_FLIGHT.get(state);
+        return inFlight.get() != 0 ? inFlight : null;
     }
 }

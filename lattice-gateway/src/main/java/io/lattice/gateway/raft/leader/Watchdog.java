@@ -43,16 +43,13 @@ public final class Watchdog {
     static final Duration REFUSED = Duration.ofSeconds(5);
 
     /// A follower that can be reached but has been sent nothing for so long has no sender any more, unless elections take
-    /// longer still. Ratis' sender pauses for up to 3 s after errors (RatisProperties).
+    /// longer still. A sender pauses for up to 2 s after errors.
     static final Duration CUT_OFF = Duration.ofSeconds(8);
 
-    /// A follower that answers, but has for so long stored nothing of what is committed: it may lack what its leader takes for
-    /// stored there, and Ratis' sender never goes back behind that. A new leadership finds out anew. A follower whose disk
+    /// A follower that answers, but has for so long stored nothing of what is committed: its leader may be unable to read
+    /// the entries, or mistaken about what it has. A new leader begins afresh. A follower whose disk
     /// hangs looks the same.
     static final Duration STUCK = Duration.ofSeconds(20);
-
-    /// Whoever sends a snapshot waits until it is taken up, and sends nothing else. A follower that takes longer has no sender any more.
-    static final Duration TAKEN_UP = Duration.ofMinutes(10);
 
     /// At least so long between two hand-overs for a follower's sake.
     static final Duration CUT_OFF_PAUSE = Duration.ofMinutes(1);
@@ -231,10 +228,7 @@ public final class Watchdog {
         String found = null;
         for (Follower follower : vitals.followers()) {
             String id = follower.raftId();
-            if (follower.sentMs() <= silenceMsMax
-                    || takesSnapshot(follower, vitals)
-                    || !vitals.isMember(id)
-                    || leadingNanos == 0) {
+            if (follower.sentMs() <= silenceMsMax || !vitals.isMember(id) || leadingNanos == 0) {
                 unsent.remove(id);
                 continue;
             }
@@ -277,8 +271,7 @@ public final class Watchdog {
     }
 
     private static boolean takesSnapshot(Follower follower, Vitals vitals) {
-        return follower.nextIndex() < vitals.log().start()
-                && follower.sentMs() < TAKEN_UP.toMillis();
+        return follower.nextIndex() < vitals.log().start();
     }
 
     /// Whether a follower that gets nothing can be reached.

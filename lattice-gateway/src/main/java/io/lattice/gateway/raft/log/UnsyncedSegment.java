@@ -1,17 +1,15 @@
 package io.lattice.gateway.raft.log;
 
-import io.lattice.gateway.raft.internals.RatisField;
+import com.google.common.base.Throwables;
+import io.lattice.gateway.raft.internals.RatisInternals;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 
 /// The segment that Ratis writes its log to, synced when [DelayedSync] wants it and not at each flush.
@@ -22,13 +20,6 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 ///
 /// Belongs to the thread that writes the log, but for [#sync].
 final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
-    private static final RatisField WORKER = RatisField.of(SegmentedRaftLog.class, "fileLogWorker");
-    private static final RatisField OPEN = RatisField.of(WORKER.type(), "out");
-    private static final RatisField CHANNEL =
-            RatisField.of(SegmentedRaftLogOutputStream.class, "out");
-    private static final RatisField FILE = RatisField.of(CHANNEL.type(), "fileChannel");
-    private static final Method WRITE_OUT = writeOut(CHANNEL.type());
-
     /// What the superclass takes for its file.
     private static final File NOWHERE = new File("/dev/null");
 
@@ -40,10 +31,10 @@ final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
     private UnsyncedSegment(SegmentedRaftLogOutputStream segment, DelayedSync syncs)
             throws IOException {
         super(NOWHERE, true, 0, 0, ByteBuffer.allocate(0));
-        ((Closeable) CHANNEL.get(this)).close();
+        ((Closeable) RatisInternals.SEGMENT_BUFFER.get(this)).close();
         this.segment = segment;
-        this.channel = CHANNEL.get(segment);
-        this.file = (FileChannel) FILE.get(channel);
+        this.channel = RatisInternals.SEGMENT_BUFFER.get(segment);
+        this.file = RatisInternals.SEGMENT_FILE.get(channel);
         this.syncs = syncs;
     }
 
@@ -51,24 +42,13 @@ final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
     ///
     /// @return whether it does so only now
     static boolean install(RaftLog log, DelayedSync syncs) throws IOException {
-        Object worker = WORKER.get(log);
-        SegmentedRaftLogOutputStream open = (SegmentedRaftLogOutputStream) OPEN.get(worker);
+        Object worker = RatisInternals.LOG_WORKER.get(log);
+        SegmentedRaftLogOutputStream open = RatisInternals.OPEN_SEGMENT.get(worker);
         if (open instanceof UnsyncedSegment) {
             return false;
         }
-        OPEN.set(worker, new UnsyncedSegment(open, syncs));
+        RatisInternals.OPEN_SEGMENT.set(worker, new UnsyncedSegment(open, syncs));
         return true;
-    }
-
-    private static Method writeOut(Class<?> channelType) {
-        try {
-            Method method = channelType.getDeclaredMethod("flushBuffer");
-            method.setAccessible(true);
-            return method;
-        } catch (NoSuchMethodException e) {
-            throw new IllegalStateException(
-                    "this version of Ratis writes its log in another way", e);
-        }
     }
 
     @Override
@@ -96,11 +76,11 @@ final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
     /// Hands what is buffered to the operating system.
     private void writeOut() throws IOException {
         try {
-            WRITE_OUT.invoke(channel);
-        } catch (InvocationTargetException e) {
-            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException("the method is accessible", e);
+            RatisInternals.FLUSH_BUFFER.invoke(channel);
+        } catch (Throwable e) {
+            Throwables.throwIfInstanceOf(e, IOException.class);
+            Throwables.throwIfUnchecked(e);
+            throw new IOException(e);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.gateway.raft.ratis;
 
+import io.lattice.statemachine.raft.LatticeStateMachine;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -53,6 +54,10 @@ final class AppendsInTurn {
     /// More than a leader leaves unanswered, so only repetitions can fill it.
     static final int WAITING_MAX = 32;
 
+    /// No request joins those that wait once they have this size. A leader of an earlier version
+    /// leaves up to 64 MiB unanswered.
+    static final long WAITING_BYTES_MAX = 16 << 20;
+
     private static final Duration SNAPSHOT_PATIENCE = Duration.ofSeconds(5);
     private static final long SNAPSHOT_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -70,6 +75,12 @@ final class AppendsInTurn {
     private static final class Turns {
         private final Queue<Waiting> waiting = new ArrayDeque<>();
         private long sinceNanos = System.nanoTime();
+
+        boolean isFull() {
+            return waiting.size() == WAITING_MAX
+                    || waiting.stream().mapToLong(turn -> turn.request.getSerializedSize()).sum()
+                            >= WAITING_BYTES_MAX;
+        }
     }
 
     private AppendsInTurn(
@@ -127,7 +138,7 @@ final class AppendsInTurn {
         }
     }
 
-    /// Waits on the caller's thread, as Ratis does while it writes what came.
+    /// Waits on the caller's thread, on which the chunk is also written.
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request)
             throws IOException {
         RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
@@ -140,7 +151,11 @@ final class AppendsInTurn {
             }
             LockSupport.parkNanos(SNAPSHOT_LOOK_NANOS);
         }
-        return server.installSnapshot(request);
+        if (!request.hasSnapshotChunk()) {
+            return server.installSnapshot(request);
+        }
+        var machine = (LatticeStateMachine) server.getDivision(group).getStateMachine();
+        return machine.snapshotReceiver().receive(request, server::installSnapshot);
     }
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
@@ -162,11 +177,11 @@ final class AppendsInTurn {
                 turns = null;
             }
             if (turns != null) {
-                if (turns.waiting.size() == WAITING_MAX) {
+                if (turns.isFull()) {
                     return CompletableFuture.failedFuture(
                             new IOException(
                                     "%d append requests wait for the log of %s already"
-                                            .formatted(WAITING_MAX, group)));
+                                            .formatted(turns.waiting.size(), group)));
                 }
                 Waiting turn = new Waiting(request, new CompletableFuture<>());
                 turns.waiting.add(turn);

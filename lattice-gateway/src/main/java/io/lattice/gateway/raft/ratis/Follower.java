@@ -4,7 +4,7 @@ package io.lattice.gateway.raft.ratis;
 ///
 /// @param raftId its identity
 /// @param matchIndex last index that it is known to have on disk
-/// @param nextIndex first index to be sent to it
+/// @param nextIndex first index to be sent to it; -1 while it is sent a snapshot
 /// @param sentMs milliseconds since something was last sent to it, heartbeats included
 /// @param heardMs milliseconds since it last answered
 public record Follower(String raftId, long matchIndex, long nextIndex, long sentMs, long heardMs) {}

@@ -73,38 +73,15 @@ public final class LogAppenders {
 
     /// The followers of the newest leadership, if there was one; former members may be among them.
     public List<Follower> followers() {
-        return newest.values().stream().map(a -> of(a.getFollower())).toList();
+        return newest.values().stream().map(LogAppenders::of).toList();
     }
 
-    /// Those that haven't caught up by Ratis' books: who is being taken in, and listeners that were since this node leads.
-    public List<Follower> newcomers() {
-        return newest.values().stream()
-                .filter(PushingAppender::isBringingUp)
-                .map(a -> of(a.getFollower()))
-                .toList();
-    }
-
-    /// Has Ratis wait for a newcomer that is known to live, though it answers nothing: it may be writing a snapshot to its disk.
-    public void vouchFor(String raftId) {
-        PushingAppender appender = newest.get(raftId);
-        if (appender != null) {
-            appender.vouch();
-        }
-    }
-
-    /// Has Ratis look whether it still waits for a newcomer. By itself it doesn't while writes keep it busy.
-    public void recheck(String raftId) {
-        PushingAppender appender = newest.get(raftId);
-        if (appender != null) {
-            appender.getLeaderState().onFollowerSuccessAppendEntries(appender.getFollower());
-        }
-    }
-
-    private static Follower of(FollowerInfo follower) {
+    private static Follower of(PushingAppender appender) {
+        FollowerInfo follower = appender.getFollower();
         return new Follower(
                 follower.getId().toString(),
                 follower.getMatchIndex(),
-                follower.getNextIndex(),
+                appender.isSendingSnapshot() ? -1 : follower.getNextIndex(),
                 follower.getLastRpcSendTime().elapsedTimeMs(),
                 follower.getLastRpcResponseTime().elapsedTimeMs());
     }

@@ -3,6 +3,7 @@ package io.lattice.gateway.raft.ratis;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.lattice.gateway.raft.internals.RatisField;
+import io.lattice.gateway.raft.internals.RatisInternals;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Collection;
@@ -24,13 +25,9 @@ import org.slf4j.LoggerFactory;
 final class PeerChannels {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannels.class);
 
-    private static final String CLIENT = "org.apache.ratis.grpc.server.GrpcServerProtocolClient";
-    private static final RatisField PEERS = RatisField.of(PeerProxyMap.class, "peers");
-    private static final RatisField LOCK = RatisField.of(PeerProxyMap.class, "resetLock");
-
     /// Ratis has a connection for heartbeats, and one for all else.
-    private static final List<RatisField> CHANNELS =
-            List.of(RatisField.of(CLIENT, "channel"), RatisField.of(CLIENT, "hbChannel"));
+    private static final List<RatisField<ManagedChannel>> CHANNELS =
+            List.of(RatisInternals.CHANNEL, RatisInternals.HEARTBEAT_CHANNEL);
 
     private static final Set<ConnectivityState> OPEN =
             Set.of(ConnectivityState.CONNECTING, ConnectivityState.READY);
@@ -76,7 +73,7 @@ final class PeerChannels {
     }
 
     private static List<ManagedChannel> channels(Closeable client) {
-        return CHANNELS.stream().map(field -> (ManagedChannel) field.get(client)).toList();
+        return CHANNELS.stream().map(field -> field.get(client)).toList();
     }
 
     /// Closes the connections to a peer with all that is under way there, so that Ratis makes new ones. Returns at once.
@@ -88,8 +85,8 @@ final class PeerChannels {
         PeerProxyMap<? extends Closeable> proxies = ratis.get();
         try (Closeable former = proxies.getProxy(id)) {
             // Who looks for the peer meanwhile waits for this lock.
-            synchronized (LOCK.get(proxies)) {
-                var _ = ((Map<?, ?>) PEERS.get(proxies)).remove(id);
+            synchronized (RatisInternals.PEERS_LOCK.get(proxies)) {
+                var _ = RatisInternals.PEERS.get(proxies).remove(id);
                 proxies.addRaftPeers(List.of(Objects.requireNonNull(newest.get(id))));
             }
             // Ratis would wait 3 s for each to end by itself, which a dead one doesn't.

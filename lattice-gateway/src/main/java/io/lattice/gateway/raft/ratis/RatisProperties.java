@@ -51,8 +51,6 @@ public final class RatisProperties {
         }
         GrpcConfigKeys.Server.setPort(p, settings.bindPort());
         GrpcConfigKeys.setMessageSizeMax(p, SizeInBytes.valueOf(MESSAGE_BYTES_MAX));
-        // How often the log says again that another node can't be reached.
-        GrpcConfigKeys.Server.setLogMessageBatchDuration(p, TimeDuration.ONE_MINUTE);
     }
 
     private static void elections(RaftProperties p, RatisSettings settings) {
@@ -69,8 +67,6 @@ public final class RatisProperties {
         // By default a node that lost its majority doesn't campaign for 10 s.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, seconds(1));
         RaftServerConfigKeys.LeaderElection.setPreVote(p, true);
-        // The default is less than a second. Who is only busy is vouched for (Newcomers).
-        RaftServerConfigKeys.setStagingTimeout(p, millis(settings.silenceMax()));
     }
 
     private static void log(RaftProperties p, RatisSettings settings) {
@@ -78,7 +74,8 @@ public final class RatisProperties {
         RaftServerConfigKeys.Log.setSegmentSizeMax(
                 p, SizeInBytes.valueOf(settings.segmentSizeBytes()));
         RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf(ENTRY_BYTES_MAX + 1024));
-        RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 3);
+        // A closed segment leaves the heap as soon as it can (CacheInvalidationPolicy).
+        RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 0);
         // A full log queue blocks under the server's lock, so writes are refused before it is full.
         RaftServerConfigKeys.Log.setQueueElementLimit(p, 4096);
         RaftServerConfigKeys.Write.setElementLimit(p, PERMITS);
@@ -109,14 +106,6 @@ public final class RatisProperties {
         RaftServerConfigKeys.Log.setReadLockEnabled(p, false);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                 p, SizeInBytes.valueOf(ENTRY_BYTES_MAX));
-        // By default it sleeps a millisecond between two sends.
-        RaftServerConfigKeys.Log.Appender.setWaitTimeMin(p, TimeDuration.ZERO);
-        // By default a leader soon waits for up to 7.5 s before it tries a peer that is away again:
-        // for so long a restarted node would serve nothing. Who doesn't come back within a minute
-        // or
-        // so is tried every 1 to 3 s, since attempts in hundreds of groups add up.
-        RaftServerConfigKeys.Log.Appender.setRetryPolicy(
-                p, "1ms,10,250ms,200,2s,%d".formatted(Integer.MAX_VALUE));
     }
 
     private static void snapshots(RaftProperties p) {

@@ -1,6 +1,7 @@
 package io.lattice.gateway.raft.ratis;
 
 import com.google.protobuf.ByteString;
+import io.lattice.gateway.raft.internals.RatisInternals;
 import io.lattice.gateway.raft.log.RaftFolders;
 import io.lattice.gateway.raft.peer.PeerPort;
 import io.lattice.gateway.raft.peer.PeerSender;
@@ -51,6 +52,7 @@ public final class RatisServer {
 
     private final RaftServer server;
     private final DeadConnections dead;
+    private final PeerAvailability availability;
 
     /// This process' members of groups. Called on any thread.
     public interface Groups {
@@ -62,6 +64,9 @@ public final class RatisServer {
 
         /// Of a group that this process has, or is about to have.
         LogAppenders appenders(RaftGroupId group);
+
+        /// Of all groups that this process has.
+        List<LogAppenders> allAppenders();
 
         /// Whether this node may help to elect a candidate, which may be itself.
         ///
@@ -93,7 +98,10 @@ public final class RatisServer {
             Groups groups,
             BiConsumer<String, Throwable> fatal)
             throws IOException {
-        AppendReplies.onEventLoops();
+        RatisInternals.resolve();
+        RatisTraffic.install();
+        this.availability =
+                new PeerAvailability(groups::allAppenders, settings.electionTimeoutMax());
         this.dead = new DeadConnections(groups::members, settings.electionTimeoutMax());
         Parameters parameters = new Parameters();
         StoredVotes votes =
@@ -144,9 +152,10 @@ public final class RatisServer {
         }
     }
 
-    /// Looks for dead connections. Called by the Raft ticker.
+    /// Checks for dead connections and lost peers. Called by the Raft ticker.
     public void tick(long nowNanos) {
         dead.look(nowNanos, VotesFirst.of(server.getServerRpc()).channels());
+        availability.tick(nowNanos);
     }
 
     /// What can be asked of it for a group.
@@ -155,7 +164,7 @@ public final class RatisServer {
     }
 
     /// Closes Ratis, and leaves behind what it waits for after its groups are closed and on disk: 3 s for each connection on which
-    /// it has left a stream open, which it does whenever a heartbeat fails (`GrpcLogAppender.resetClient`, Ratis 3.3.0).
+    /// a stream is still open, as it is to a follower that doesn't respond.
     ///
     /// @param groupsClosed whether all groups are closed
     public void close(BooleanSupplier groupsClosed) throws IOException {

@@ -15,7 +15,6 @@ import java.util.List;
 /// @param segmentSizeBytes size at which a log segment is closed
 /// @param logRetainedEntries entries kept behind a snapshot, so that a short absence needs no snapshot
 /// @param syncPause how long after a write the log is synced if nobody waits for that
-/// @param silenceMax how long a node that is sent the whole state may answer nothing at all until it is given up
 public record RatisSettings(
         boolean alone,
         String bindHost,
@@ -25,8 +24,7 @@ public record RatisSettings(
         Duration electionTimeoutMax,
         long segmentSizeBytes,
         long logRetainedEntries,
-        Duration syncPause,
-        Duration silenceMax) {
+        Duration syncPause) {
     /// The pause of a node in operation.
     public static final Duration SYNC_PAUSE = Duration.ofMillis(100);
 

@@ -309,7 +309,7 @@ class WatchdogTest {
 
     @Test
     void aFollowerThatTakesUpASnapshotOrIsNoMemberIsLeftAlone() {
-        node.followers.put("n2", new Follower("n2", -1, 0, LONG.toMillis(), LONG.toMillis()));
+        node.followers.put("n2", new Follower("n2", -1, -1, 0, 0));
         node.followers.put("n9", new Follower("n9", 1, 5, LONG.toMillis(), LONG.toMillis()));
 
         pass(LONG);
@@ -318,9 +318,8 @@ class WatchdogTest {
     }
 
     @Test
-    void aFollowerThatNeverAnswersASnapshotGetsANewLeader() {
-        long ms = Watchdog.TAKEN_UP.toMillis();
-        node.followers.put("n2", new Follower("n2", -1, 0, ms, ms));
+    void aFollowerThatNeedsASnapshotAndIsSentNothingGetsANewLeader() {
+        node.followers.put("n2", new Follower("n2", -1, 0, LONG.toMillis(), LONG.toMillis()));
 
         pass(Watchdog.CUT_OFF.plusSeconds(1));
 

@@ -11,9 +11,13 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Stands before a node's Raft port as a long way would: what is sent arrives later, in both directions, and in order.
 public final class DelayedLink implements AutoCloseable {
+    /// More than any heartbeat.
+    private static final int BULK_BYTES = 4_096;
+
     private final ServerSocket entrance;
     private final long delayNanos;
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
@@ -21,6 +25,8 @@ public final class DelayedLink implements AutoCloseable {
     private volatile int exit;
     private volatile long heldUpUntil = System.nanoTime();
     private volatile boolean oneWay;
+    private final AtomicLong carried = new AtomicLong();
+    private volatile long bulkUpTo = Long.MAX_VALUE;
 
     /// @param delay of each way
     public DelayedLink(Duration delay) throws IOException {
@@ -42,6 +48,25 @@ public final class DelayedLink implements AutoCloseable {
     /// Nothing arrives for so long, and then all of it.
     public void holdUp(Duration time) {
         heldUpUntil = System.nanoTime() + time.toNanos();
+    }
+
+    /// The bytes that have reached the node.
+    public long carried() {
+        return carried.get();
+    }
+
+    /// Lets so many more bytes reach the node, and then stalls each connection that carries bulk data
+    /// until [#resume]. Heartbeats still pass.
+    public void stallAfter(long bytes) {
+        bulkUpTo = carried.get() + bytes;
+    }
+
+    public boolean isStalled() {
+        return carried.get() >= bulkUpTo;
+    }
+
+    public void resume() {
+        bulkUpTo = Long.MAX_VALUE;
     }
 
     /// Has the connections of now carry nothing any more, not even their end, as if the host behind them had no power. New ones work.
@@ -125,8 +150,15 @@ public final class DelayedLink implements AutoCloseable {
                 for (long left = nanosTo(part); left > 0; left = nanosTo(part)) {
                     TimeUnit.NANOSECONDS.sleep(left);
                 }
+                while (!answers
+                        && part.bytes.length > BULK_BYTES
+                        && isStalled()
+                        && !to.isClosed()) {
+                    TimeUnit.MILLISECONDS.sleep(5);
+                }
                 if (!abandoned.contains(to) && !(answers && oneWay)) {
                     to.getOutputStream().write(part.bytes);
+                    carried.addAndGet(answers ? 0 : part.bytes.length);
                 }
                 part = underWay.take();
             }

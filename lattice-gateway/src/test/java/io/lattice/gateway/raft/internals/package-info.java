@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.gateway.raft.internals;
+
+import org.jspecify.annotations.NullMarked;

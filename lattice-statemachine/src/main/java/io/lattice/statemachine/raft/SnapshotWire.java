@@ -1,0 +1,87 @@
+package io.lattice.statemachine.raft;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.security.MessageDigest;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.MD5FileUtil;
+import org.jspecify.annotations.Nullable;
+
+/// What the sender and the receiver of a snapshot agree on.
+///
+/// A snapshot travels on Ratis' `installSnapshot` stream, as the chunks of a checkpoint's files. The
+/// last chunk of each file carries the MD5 digest of the whole file. To continue a broken transfer,
+/// two requests without chunks come first:
+///
+/// 1. The response to request 0 lists what the follower has already received from this leader.
+/// 2. Request 1 lists the files of the checkpoint that the leader has then chosen. The follower
+///    deletes all others.
+///
+/// The leader begins each file where the follower's copy ends. A [Listing] is a field that Ratis
+/// doesn't know, so a node that only has Ratis' protocol ignores it and gets or sends whole files.
+public final class SnapshotWire {
+    /// Less than half of the collector's smallest region, so that a chunk is an ordinary object.
+    public static final int CHUNK_BYTES = 256 << 10;
+
+    private static final int LISTING_FIELD = 1000;
+
+    private SnapshotWire() {}
+
+    /// Files of a checkpoint.
+    ///
+    /// @param checkpoint the last entry in the checkpoint
+    /// @param lengths bytes by file name
+    public record Listing(TermIndex checkpoint, Map<String, Long> lengths) {
+        /// Returns the listing that a request or response carries, or null.
+        public static @Nullable Listing of(Message message) throws InvalidProtocolBufferException {
+            List<ByteString> found =
+                    message.getUnknownFields().getField(LISTING_FIELD).getLengthDelimitedList();
+            if (found.isEmpty()) {
+                return null;
+            }
+            SnapshotChunkProto listing = SnapshotChunkProto.parseFrom(found.getFirst());
+            Map<String, Long> lengths = new HashMap<>();
+            listing.getFileChunksList()
+                    .forEach(file -> lengths.put(file.getFilename(), file.getOffset()));
+            return new Listing(TermIndex.valueOf(listing.getTermIndex()), lengths);
+        }
+
+        /// Returns the field that carries this listing in a request or response.
+        public UnknownFieldSet toField() {
+            SnapshotChunkProto.Builder listing =
+                    SnapshotChunkProto.newBuilder().setTermIndex(checkpoint.toProto());
+            lengths.forEach((name, length) ->
+                    listing.addFileChunks(
+                            FileChunkProto.newBuilder().setFilename(name).setOffset(length)));
+            return UnknownFieldSet.newBuilder()
+                    .addField(
+                            LISTING_FIELD,
+                            UnknownFieldSet.Field.newBuilder()
+                                    .addLengthDelimited(listing.build().toByteString())
+                                    .build())
+                    .build();
+        }
+    }
+
+    /// Digests the first bytes of a file, and leaves the file's position behind them.
+    public static MessageDigest digest(RandomAccessFile file, long length) throws IOException {
+        MessageDigest digest = MD5FileUtil.newMD5();
+        byte[] buffer = new byte[(int) Math.min(length, CHUNK_BYTES)];
+        file.seek(0);
+        for (long left = length; left > 0; left -= buffer.length) {
+            int count = (int) Math.min(left, buffer.length);
+            file.readFully(buffer, 0, count);
+            digest.update(buffer, 0, count);
+        }
+        return digest;
+    }
+}
