@@ -64,6 +64,7 @@ class ArchitectureTest {
                     "GroupSettings",
                     "LeaseRenewer",
                     "NodeSettings",
+                    "PeerSchemes",
                     "PeerTls",
                     "ProposalFailure",
                     "Proposer",

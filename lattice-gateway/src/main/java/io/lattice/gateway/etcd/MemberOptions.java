@@ -45,7 +45,8 @@ final class MemberOptions {
         if (listed.isEmpty() && counts(known, kept.areRestored())) {
             members.putAll(known);
             // The data of another member are refused by their name.
-            name = options.has("name") && known.containsKey(name) ? name : begunAs.orElse(name);
+            boolean named = options.has("name") || begunAs.filter(known::containsKey).isEmpty();
+            name = named && known.containsKey(name) ? name : begunAs.orElse(name);
         } else if (discovers) {
             SrvMembers found = SrvMembers.find(options);
             members.putAll(found.members());
@@ -53,17 +54,12 @@ final class MemberOptions {
         } else if (listed.isEmpty()) {
             members.put(name, own);
         }
-        if (begunAs.isPresent() && members.size() == 1 && members.containsKey(name)) {
-            // Nobody else knows it by its name.
-            members.put(begunAs.get(), members.remove(name));
+        if (begunAs.isPresent() && isRenamed(begunAs.get(), name, members, kept.members())) {
+            members = underNodeId(members, name, begunAs.get());
             name = begunAs.get();
         }
-        if (options.has("name") && !options.text("name").equals(name)) {
-            notices.add(
-                    begunAs.isPresent()
-                            ? "--name: this member stays %s, as its data have it".formatted(name)
-                            : "--name: this member is called %s, after its host in the SRV records"
-                                    .formatted(name));
+        if (options.has("name") || (begunAs.isEmpty() && !discovers)) {
+            settings.set("cluster.member_name", options.text("name"), "name");
         }
         String token = token(kept);
         settings.set("cluster.node_id", name, "name");
@@ -82,6 +78,33 @@ final class MemberOptions {
             requireOwn(name);
         }
         return new InitialMembers(folder, members, token, kept.areRestored());
+    }
+
+    /// Returns whether `name` is a new label of the member whose data these are. It is not if the data are
+    /// those of another listed member.
+    ///
+    /// @param nodeId the id in the data
+    /// @param kept the members of the last start, by node id
+    private static boolean isRenamed(
+            String nodeId,
+            String name,
+            Map<String, MemberUrl> members,
+            Map<String, MemberUrl> kept) {
+        MemberUrl own = members.get(name);
+        MemberUrl before = kept.get(nodeId);
+        return own != null
+                && !name.equals(nodeId)
+                && (!members.containsKey(nodeId) || (before != null && before.isSamePlace(own)));
+    }
+
+    /// Lists this member under its node id. Another member that has taken that name makes way.
+    private static Map<String, MemberUrl> underNodeId(
+            Map<String, MemberUrl> members, String name, String nodeId) {
+        Map<String, MemberUrl> renamed = new LinkedHashMap<>();
+        members.forEach((listed, url) ->
+                renamed.put(
+                        listed.equals(name) ? nodeId : listed.equals(nodeId) ? name : listed, url));
+        return renamed;
     }
 
     /// Whether a member goes by those that are known if no others are listed. One alone may have moved, and says where it is.
@@ -104,7 +127,7 @@ final class MemberOptions {
         settings.setAll(
                 "cluster.peers",
                 members.entrySet().stream()
-                        .map(member -> member.getKey() + "=" + member.getValue().address()),
+                        .map(member -> member.getKey() + "=" + member.getValue()),
                 option);
     }
 

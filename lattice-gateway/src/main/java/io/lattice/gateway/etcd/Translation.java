@@ -4,12 +4,14 @@ import io.lattice.gateway.config.HostPort;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.config.LogOutputs;
 import io.lattice.gateway.security.CipherSuites;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// Says in Lattice's configuration what etcd's options ask for. What they leave open is as in etcd where users would notice, and
 /// Lattice's own default elsewhere.
@@ -78,7 +80,7 @@ final class Translation {
         effects();
         clientPort();
         InitialMembers members = new MemberOptions(options, settings, folder, notices).translate();
-        raftPort();
+        raftPort(members);
         metrics();
         folders();
         timing();
@@ -246,7 +248,7 @@ final class Translation {
         settings.set(key, options.text(option), option);
     }
 
-    private void raftPort() throws OptionException {
+    private void raftPort(InitialMembers members) throws OptionException {
         List<MemberUrl> listens = listens("listen-peer-urls");
         if (listens.stream().map(MemberUrl::secured).distinct().count() > 1) {
             throw OptionException.of(
@@ -260,13 +262,15 @@ final class Translation {
                 "listen-peer-urls");
         if (!listens.getFirst().secured()) {
             settings.set("cluster.insecure", true, "listen-peer-urls");
-            unusedTls(
-                    "listen-peer-urls",
-                    "peer-cert-file",
-                    "peer-cert-allowed-cn",
-                    "peer-cert-allowed-hostname",
-                    "peer-crl-file");
-            return;
+            if (!canDialWithTls(members)) {
+                unusedTls(
+                        "listen-peer-urls",
+                        "peer-cert-file",
+                        "peer-cert-allowed-cn",
+                        "peer-cert-allowed-hostname",
+                        "peer-crl-file");
+                return;
+            }
         }
         settings.setListIfGiven("cluster.peer_common_names", "peer-cert-allowed-cn");
         settings.setListIfGiven("cluster.peer_hosts", "peer-cert-allowed-hostname");
@@ -281,6 +285,19 @@ final class Translation {
         file("cluster.tls_ca_path", "peer-trusted-ca-file", "listen-peer-urls");
         settings.setIfGiven("cluster.caller_chain_path", "peer-client-cert-file");
         settings.setIfGiven("cluster.caller_key_path", "peer-client-key-file");
+    }
+
+    /// Returns whether a member that listens in plain text has all that it needs to dial members with https.
+    private boolean canDialWithTls(InitialMembers members) {
+        boolean hasFiles =
+                Stream.of("peer-cert-file", "peer-key-file", "peer-trusted-ca-file")
+                        .allMatch(option ->
+                                options.has(option)
+                                        && Files.isReadable(
+                                                workingDirectory.resolve(options.text(option))));
+        boolean makesFiles = options.isOn("peer-auto-tls") && !options.has("peer-cert-file");
+        return (hasFiles || makesFiles)
+                && members.members().values().stream().noneMatch(url -> url.address().isWildcard());
     }
 
     private void metrics() throws OptionException {

@@ -26,7 +26,7 @@ record MemberDirectory(GroupHandle raft, String peerScheme) {
     private ClusterMember of(GroupHandle.Member member) {
         return ClusterMember.newBuilder()
                 .setId(MemberIds.of(AgreedMembers.NONE, member.raftId()))
-                .addPeerUrls(peerScheme + "://" + member.address())
+                .addPeerUrls(raft.peerUrl(member.address()))
                 .setLearner(member.listener())
                 .setNodeId(member.nodeId())
                 .build();
@@ -51,7 +51,10 @@ record MemberDirectory(GroupHandle raft, String peerScheme) {
                                     .setIsLearner(member.getLearner());
                     PublishMember details = published.get(member.getNodeId());
                     if (details != null) {
-                        listed.setName(member.getNodeId())
+                        listed.setName(
+                                        details.getName().isEmpty()
+                                                ? member.getNodeId()
+                                                : details.getName())
                                 .addAllClientURLs(details.getClientUrlsList());
                     }
                     return listed.build();

@@ -26,7 +26,7 @@ public final class JoinedCluster {
                 && RaftHost.nodeOf(config.paths().dataDir()).isEmpty();
     }
 
-    /// The configuration of a node that joins, with the name that the cluster has. Waits for a member to answer.
+    /// The configuration of a node that joins, with the name that the cluster has. If a member that was renamed has this node's id, the node gets another one; its member name stays. Waits for a member to answer.
     ///
     /// @throws IOException if a file can't be read
     public static LatticeConfig named(LatticeConfig config)
@@ -43,18 +43,22 @@ public final class JoinedCluster {
                         .toList();
         try (TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL)) {
             NodeTls tls = RaftMapping.tls(cluster, certificates);
-            String name =
-                    ClusterSearch.name(
+            ClusterSearch.Found found =
+                    ClusterSearch.run(
                             cluster.nodeId(),
                             cluster.name(),
                             others,
-                            RaftMapping.peerTls(tls),
+                            RaftMapping.peerTls(cluster, tls),
                             config.raft().electionTimeoutMax());
-            if (name.equals(cluster.name())) {
-                return config;
-            }
-            LOG.info("joining the cluster {}", name);
-            return config.withClusterName(name);
+            LOG.info("joining the cluster {}", found.cluster());
+            LatticeConfig joining = config.withClusterName(found.cluster());
+            return found.nodeIds().contains(cluster.nodeId())
+                    ? joining.withNodeId(
+                            "%s-%08x"
+                                    .formatted(
+                                            cluster.nodeId(),
+                                            cluster.raftAddress().toString().hashCode()))
+                    : joining;
         }
     }
 }

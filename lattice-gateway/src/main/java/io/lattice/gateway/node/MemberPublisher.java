@@ -54,8 +54,10 @@ final class MemberPublisher {
     private PublishMember details() {
         String raftId = node.view().raftId();
         String address = node.view().addressOf(raftId);
+        String name = config.cluster().memberName();
         return PublishMember.newBuilder()
                 .setNodeId(config.cluster().nodeId())
+                .setName(name.equals(config.cluster().nodeId()) ? "" : name)
                 .setMemberId(Headers.id(raftId))
                 .setRaftId(raftId)
                 .setRaftAddress(address == null ? placement.self().raftAddress() : address)

@@ -1,5 +1,6 @@
 package io.lattice.gateway.node;
 
+import io.grpc.netty.GrpcSslContexts;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.config.HostPort;
 import io.lattice.gateway.config.InitialState;
@@ -9,6 +10,7 @@ import io.lattice.gateway.raft.GroupMember;
 import io.lattice.gateway.raft.RaftSettings;
 import io.lattice.gateway.raft.member.GroupSettings;
 import io.lattice.gateway.raft.member.NodeSettings;
+import io.lattice.gateway.raft.peer.PeerSchemes;
 import io.lattice.gateway.raft.peer.PeerTls;
 import io.lattice.gateway.raft.ratis.RatisSettings;
 import io.lattice.gateway.raft.write.Durability;
@@ -16,10 +18,13 @@ import io.lattice.gateway.raft.write.WriteSettings;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
+import io.lattice.gateway.security.SignatureSchemes;
 import io.lattice.gateway.security.SwappableTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.gateway.security.TlsReloader;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -129,17 +134,40 @@ final class RaftMapping {
                         batching.maxWait(),
                         batching.queueCapacity(),
                         QUEUE_BYTES_MAX),
-                peerTls(tls));
+                peerTls(cluster, tls));
     }
 
-    static @Nullable PeerTls peerTls(@Nullable NodeTls tls) {
+    static @Nullable PeerTls peerTls(LatticeConfig.Cluster cluster, @Nullable NodeTls tls)
+            throws IOException {
         return tls == null
                 ? null
                 : new PeerTls(
+                        outgoing(tls.connections()),
                         tls.connections().keyManager(),
                         tls.connections().trustManager(),
                         tls.callsAsServer(),
-                        tls.port()::context);
+                        cluster.plainPort() ? null : tls.port()::context,
+                        schemes(cluster));
+    }
+
+    private static SslContext outgoing(SwappableTls tls) throws IOException {
+        SslContextBuilder builder =
+                SslContextBuilder.forClient()
+                        .keyManager(tls.keyManager())
+                        .trustManager(tls.trustManager());
+        return SignatureSchemes.acceptAll(
+                GrpcSslContexts.configure(builder, tls.provider()).build());
+    }
+
+    private static PeerSchemes schemes(LatticeConfig.Cluster cluster) {
+        List<String> urls =
+                cluster.peers().stream()
+                        .filter(peer -> !peer.scheme().isEmpty())
+                        .map(peer -> peer.scheme() + "://" + peer.raftAddress())
+                        .toList();
+        return cluster.dialsByUrl()
+                ? PeerSchemes.byUrl(urls, !cluster.plainPort())
+                : PeerSchemes.alwaysTls();
     }
 
     static CorruptionCheck.Settings corruptionCheck(LatticeConfig config) {
@@ -159,11 +187,9 @@ final class RaftMapping {
 
     /// Returns the cluster id that the clients of a group see.
     static long clusterId(LatticeConfig config, Placement placement, GroupMember member) {
-        return member.publicId() != 0 ? member.publicId() : clusterId(config, placement);
-    }
-
-    /// Returns the id of a group that version 0.2.0 has founded.
-    static long clusterId(LatticeConfig config, Placement placement) {
-        return Headers.id(Placement.groupId(config.cluster().name(), placement.group()).toString());
+        return member.publicId() != 0
+                ? member.publicId()
+                : Headers.id(
+                        Placement.groupId(config.cluster().name(), placement.group()).toString());
     }
 }

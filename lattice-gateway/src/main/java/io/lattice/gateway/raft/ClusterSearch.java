@@ -11,13 +11,15 @@ import io.lattice.proto.peer.ProbeRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds out what a cluster is called of which some nodes are known.
+/// Finds out what a cluster is called, given the addresses of some of its members. As in etcd, a member
+/// counts by its address, whatever name the caller knows it by.
 public final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
 
@@ -30,8 +32,14 @@ public final class ClusterSearch {
     /// By node, as far as they have answered; empty where a node's version doesn't say.
     private final Map<String, String> names = new ConcurrentHashMap<>();
 
-    /// Who answers instead of a node, by node.
-    private final Map<String, String> strangers = new ConcurrentHashMap<>();
+    /// The ids of the nodes that have answered.
+    private final Set<String> nodeIds = ConcurrentHashMap.newKeySet();
+
+    /// The result of a search.
+    ///
+    /// @param cluster the cluster's name
+    /// @param nodeIds the ids of the nodes that have answered
+    public record Found(String cluster, Set<String> nodeIds) {}
 
     private ClusterSearch() {}
 
@@ -40,7 +48,7 @@ public final class ClusterSearch {
     /// @param self who asks
     /// @param expected counts if any node confirms it, or none says another name
     /// @param tls null for plain text
-    public static String name(
+    public static Found run(
             String self,
             String expected,
             List<PeerAddress> nodes,
@@ -48,12 +56,9 @@ public final class ClusterSearch {
             Duration electionTimeoutMax)
             throws InterruptedException {
         try (PeerClients clients =
-                new PeerClients(
-                        self,
-                        address -> address,
-                        tls == null ? null : tls.config(),
-                        electionTimeoutMax)) {
-            return new ClusterSearch().search(expected, nodes, clients);
+                PeerClients.forStart(self, address -> address, tls, electionTimeoutMax)) {
+            ClusterSearch search = new ClusterSearch();
+            return new Found(search.search(expected, nodes, clients), Set.copyOf(search.nodeIds));
         }
     }
 
@@ -81,8 +86,6 @@ public final class ClusterSearch {
                 answeredNanos = now;
                 if (now - reportedNanos >= REPORT_NANOS) {
                     reportedNanos = now;
-                    strangers.forEach((node, other) ->
-                            LOG.info("the address of {} is answered by {}", node, other));
                     LOG.info("waiting for a member of the cluster to answer: one of {}", nodes);
                 }
             } else if (names.size() == nodes.size() || now - answeredNanos >= GRACE_NANOS) {
@@ -94,16 +97,8 @@ public final class ClusterSearch {
         }
     }
 
-    /// Another node at that address may be of another cluster.
     private void note(PeerAddress node, ProbeReply reply) {
-        String answering =
-                reply.getRaftId().isEmpty()
-                        ? node.nodeId()
-                        : RaftId.parse(reply.getRaftId()).node();
-        if (answering.equals(node.nodeId())) {
-            names.put(node.nodeId(), reply.getCluster());
-        } else {
-            strangers.put(node.nodeId(), answering);
-        }
+        nodeIds.add(RaftId.parse(reply.getRaftId()).node());
+        names.put(node.nodeId(), reply.getCluster());
     }
 }

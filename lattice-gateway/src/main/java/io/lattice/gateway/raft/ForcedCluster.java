@@ -2,7 +2,6 @@ package io.lattice.gateway.raft;
 
 import io.lattice.gateway.raft.member.GroupSettings;
 import io.lattice.gateway.raft.member.LoneCluster;
-import io.lattice.gateway.raft.peer.PeerTls;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.util.List;
@@ -26,11 +25,10 @@ public final class ForcedCluster {
     public static void make(
             RaftSettings settings, List<GroupSettings> groups, Preparation preparation)
             throws IOException, InterruptedException {
-        PeerTls tls = settings.tls();
         new LoneCluster(
                         settings.node(),
                         groups,
-                        tls == null ? null : tls.config(),
+                        settings.tls(),
                         settings.ratis().electionTimeoutMax())
                 .make(StoreOptions.defaults(), preparation::run);
     }

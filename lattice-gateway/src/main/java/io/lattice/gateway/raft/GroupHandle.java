@@ -3,6 +3,7 @@ package io.lattice.gateway.raft;
 import io.lattice.gateway.raft.leader.Leadership;
 import io.lattice.gateway.raft.peer.DataHasher;
 import io.lattice.gateway.raft.peer.LeaseRenewer;
+import io.lattice.gateway.raft.peer.PeerSchemes;
 import io.lattice.gateway.raft.peer.PeerSender;
 import io.lattice.gateway.raft.peer.PeerTraffic;
 import io.lattice.gateway.raft.peer.RaftId;
@@ -41,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftConfiguration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,6 +58,7 @@ public final class GroupHandle {
     private final Leadership leadership;
     private final PeerSender peers;
     private final RaftMetrics metrics;
+    private final @Nullable PeerSchemes schemes;
     private volatile Agreement agreed = Agreement.NONE;
     private volatile boolean named;
     private volatile LeaseRenewer renewer =
@@ -63,6 +66,7 @@ public final class GroupHandle {
     private volatile DataHasher hasher = (_, callback) -> callback.accept(DataHasher.UNKNOWN);
 
     /// @param peers reaches the group's members by their identities
+    /// @param schemes null if this node has no certificates for its peers
     GroupHandle(
             RaftView view,
             Proposer proposer,
@@ -70,7 +74,9 @@ public final class GroupHandle {
             LatticeStateMachine stateMachine,
             Leadership leadership,
             PeerSender peers,
-            RaftMetrics metrics) {
+            RaftMetrics metrics,
+            @Nullable PeerSchemes schemes) {
+        this.schemes = schemes;
         this.view = view;
         this.proposer = proposer;
         this.readIndex = readIndex;
@@ -247,6 +253,20 @@ public final class GroupHandle {
             LOG.debug("a snapshot is being installed", e);
         }
         return agreed;
+    }
+
+    /// Returns the URL by which this node dials a Raft address.
+    public String peerUrl(String address) {
+        return (schemes != null && schemes.usesTls(address) ? "https://" : "http://") + address;
+    }
+
+    /// Has the members dialled as their agreed peer URLs say.
+    void learnPeerUrls() {
+        if (schemes != null && schemes.followsUrls()) {
+            for (ClusterMember member : agreedMembers().all()) {
+                schemes.learn(member.getPeerUrlsList());
+            }
+        }
     }
 
     /// The members of the [#agreement].

@@ -14,6 +14,7 @@ import io.lattice.gateway.raft.member.NodeSettings;
 import io.lattice.gateway.raft.peer.GroupSender;
 import io.lattice.gateway.raft.peer.PeerSender;
 import io.lattice.gateway.raft.peer.PeerServer;
+import io.lattice.gateway.raft.peer.PeerTls;
 import io.lattice.gateway.raft.ratis.CommitPusher;
 import io.lattice.gateway.raft.ratis.CommitTeller;
 import io.lattice.gateway.raft.ratis.LogAppenders;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -51,6 +53,9 @@ import org.jspecify.annotations.Nullable;
 /// All parts are there before Ratis opens the group; the [RaftView] tells them when it has. Whatever must end the process is reported
 /// to the host, which doesn't return to normal operation.
 public final class GroupMember {
+    /// How often the agreed peer URLs are read. The node needs them before it can serve.
+    private static final long PEER_URLS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
     private final RaftHost.Parts host;
     private final RatisCalls calls;
     private final RaftView view;
@@ -74,6 +79,9 @@ public final class GroupMember {
     private volatile boolean opened;
     private volatile boolean answering;
 
+    /// Used by the ticker only.
+    private long peerUrlsNanos = System.nanoTime() - PEER_URLS_NANOS;
+
     /// Reads and, where a crash left it half written, mends the group's log.
     ///
     /// @throws IOException if a directory can't be used
@@ -86,6 +94,7 @@ public final class GroupMember {
         Duration electionTimeoutMax = host.settings().ratis().electionTimeoutMax();
         this.view = new RaftView(host.identity().raftId());
         this.leaked = new LeakedRequests(view, Watchdog.FORGOTTEN);
+        PeerTls tls = host.settings().tls();
         long process = new SecureRandom().nextLong();
         this.log = new GroupLog(host, group, view, members, this::maySyncLater, process);
         TickerPauses pauses =
@@ -156,7 +165,8 @@ public final class GroupMember {
                         stateMachine,
                         leadership,
                         members,
-                        new RaftMetrics(view, applications));
+                        new RaftMetrics(view, applications),
+                        tls == null ? null : tls.schemes());
         if (!group.fixed()) {
             node.followManifest();
         }
@@ -167,7 +177,7 @@ public final class GroupMember {
                         groupId,
                         this::group,
                         calls,
-                        host.tls(),
+                        tls,
                         electionTimeoutMax,
                         () -> stopping);
         this.leaving = new GroupLeaver(settings, host.identity(), log.folders(), members);
@@ -324,6 +334,10 @@ public final class GroupMember {
                     watchdog.tick(now);
                     leaked.tick(now);
                     log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
+                    if (now - peerUrlsNanos >= PEER_URLS_NANOS) {
+                        peerUrlsNanos = now;
+                        node.learnPeerUrls();
+                    }
                 });
         return waiting[0];
     }

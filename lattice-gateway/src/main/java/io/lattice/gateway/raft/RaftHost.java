@@ -38,7 +38,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,7 +74,6 @@ public final class RaftHost implements AutoCloseable {
     /// @param members reaches members of any group by their Raft identities
     /// @param fatal told what happened when the process must end; called on any thread
     /// @param load how much this process leads
-    /// @param tls of the Raft port; null for plain text
     record Parts(
             RaftSettings settings,
             RaftIdentity identity,
@@ -86,8 +84,7 @@ public final class RaftHost implements AutoCloseable {
             ScheduledExecutorService ticker,
             ExecutorService completions,
             BiConsumer<String, Throwable> fatal,
-            Supplier<LoadReply> load,
-            @Nullable GrpcTlsConfig tls) {}
+            Supplier<LoadReply> load) {}
 
     private RaftHost(
             RaftSettings settings,
@@ -97,7 +94,6 @@ public final class RaftHost implements AutoCloseable {
             BiConsumer<String, Throwable> fatal)
             throws IOException {
         PeerTls material = settings.tls();
-        GrpcTlsConfig tls = material == null ? null : material.config();
         this.parts =
                 new Parts(
                         settings,
@@ -115,15 +111,14 @@ public final class RaftHost implements AutoCloseable {
                         new PeerClients(
                                 identity.raftId(),
                                 this::addressOf,
-                                tls,
+                                material,
                                 settings.ratis().electionTimeoutMax()),
                         Executors.newSingleThreadScheduledExecutor(
                                 Thread.ofPlatform().name("lattice-raft-ticker").daemon().factory()),
                         Executors.newSingleThreadExecutor(
                                 Thread.ofPlatform().name("lattice-completions").daemon().factory()),
                         fatal,
-                        this::load,
-                        tls);
+                        this::load);
     }
 
     /// Opens the directories and the port, and starts Ratis, without any group.

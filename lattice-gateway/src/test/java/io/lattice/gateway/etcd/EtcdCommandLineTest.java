@@ -78,7 +78,8 @@ class EtcdCommandLineTest {
         assertThat(config.grpc().clientCertificates())
                 .isEqualTo(LatticeConfig.ClientCertificates.REQUIRED);
         assertThat(config.cluster().tls()).isEqualTo(tls);
-        assertThat(config.cluster().peers()).hasToString("[m1=10.0.0.1:2380, m2=10.0.0.2:2380]");
+        assertThat(config.cluster().peers())
+                .hasToString("[m1=https://10.0.0.1:2380, m2=https://10.0.0.2:2380]");
         assertThat(config.cluster().initialState()).isEqualTo(InitialState.EXISTING);
         assertThat(config.telemetry().metricsBind()).isNull();
         assertThat(config.telemetry().metricsUrls())
@@ -349,7 +350,7 @@ class EtcdCommandLineTest {
                 "--listen-peer-urls=http://host:1 | allowed an IP address or localhost to listen on",
                 "--listen-peer-urls=https://127.0.0.1:1 | --peer-cert-file: found nothing; allowed a file",
                 "--listen-metrics-urls=https://127.0.0.1:1 | --listen-metrics-urls: found \"https://127.0.0.1:1\"; allowed http URLs",
-                "--initial-cluster=m1=http://h:1 | --initial-cluster: found [m1=h:1] without this node",
+                "--initial-cluster=m1=http://h:1 | --initial-cluster: found [m1=http://h:1] without this node",
                 "--initial-cluster=m1 | --initial-cluster: found m1; allowed NAME=URL",
                 "--initial-cluster-state=old | --initial-cluster-state: found \"old\"; allowed \"new\", \"existing\"",
                 "--heartbeat-interval=300 | found 1000 with --heartbeat-interval 300; allowed five times as much",

@@ -42,7 +42,7 @@ class InitialMembersTest {
         LatticeConfig.Cluster alone = start("--data-dir=m.etcd", "--name=m2").config().cluster();
 
         assertThat(among.nodeId()).isEqualTo("m2");
-        assertThat(among.peers()).hasToString("[m1=127.0.0.1:1, m2=127.0.0.1:2]");
+        assertThat(among.peers()).hasToString("[m1=http://127.0.0.1:1, m2=http://127.0.0.1:2]");
         assertThat(alone.nodeId()).isEqualTo("m1");
     }
 
@@ -61,7 +61,7 @@ class InitialMembersTest {
 
         LatticeConfig.Cluster cluster = start.config().cluster();
         assertThat(cluster.name()).isEqualTo("first");
-        assertThat(cluster.peers()).hasToString("[m1=127.0.0.1:1, m2=127.0.0.1:2]");
+        assertThat(cluster.peers()).hasToString("[m1=http://127.0.0.1:1, m2=http://127.0.0.1:2]");
         assertThat(start.notices())
                 .anyMatch(notice -> notice.startsWith("--initial-cluster isn't used"))
                 .anyMatch(notice -> notice.startsWith("--initial-cluster-token: other isn't used"));
@@ -112,7 +112,8 @@ class InitialMembersTest {
 
         assertThat(List.of(first, second))
                 .allSatisfy(cluster -> {
-                    assertThat(cluster.peers()).hasToString("[m1=127.0.0.1:1, m2=127.0.0.1:2]");
+                    assertThat(cluster.peers())
+                            .hasToString("[m1=http://127.0.0.1:1, m2=http://127.0.0.1:2]");
                     assertThat(cluster.name()).isEqualTo("again");
                     assertThat(cluster.initialState()).isEqualTo(InitialState.NEW);
                 });

@@ -9,6 +9,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.member.Membership;
+import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.gateway.raft.write.TestSettings;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
@@ -26,6 +27,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -108,6 +111,36 @@ class JoiningNodeTest {
         assertThat(wiped.walDirectory().resolve("left").toFile().list()).isNullOrEmpty();
         assertThat(wiped.dataDirectory().resolve("left").toFile().list()).isNullOrEmpty();
         nodes.assertNothingFatal();
+    }
+
+    /// It may have acknowledged entries that a candidate lacks, and its empty log would not show that.
+    @Test
+    void anIdentityThatGaveUpItsLogGivesNoVoteBeforeItIsBack() throws Exception {
+        nodes.start(addresses);
+        nodes.get("n3").put("a", "1");
+        nodes.leadWithout("n3");
+        TestNode leaving = nodes.get("n3");
+        nodes.all().forEach(node -> node.configure(addresses.subList(0, 2), List.of()));
+        await().atMost(LIMIT)
+                .until(() -> {
+                    leaving.member().askWhetherGone(true, _ -> {});
+                    TestNode leader = nodes.awaitLeader();
+                    leader.member().reconcile(List.of("n1", "n2"), List.of(), true);
+                    RaftView view = leader.node().view();
+                    return view.isInForce(view.configuration())
+                            && leader.node().members().size() == 2;
+                });
+        TestNode.Plan back = stopped("n3").settings();
+
+        TestNode.Beginning joining = nodes.begin("n3");
+        try (LogLines lines = LogLines.of(Membership.class.getPackage());
+                Leader candidate = new Leader(back.bindPort())) {
+            await().atMost(LIMIT).until(() -> lines.countWith("n3 is not among the voters") > 0);
+
+            assertThat(candidate.getsPreVote("n1~stale", raftId(back))).isFalse();
+        }
+        nodes.all().forEach(node -> node.configure(addresses, List.of()));
+        assertThat(nodes.started(joining).get("a")).isEqualTo("1");
     }
 
     /// Its log is far from having a checkpoint by itself.
@@ -201,6 +234,19 @@ class JoiningNodeTest {
                                     });
             stream.onNext(heartbeat(self, term, raftId).addAllEntries(entries).build());
             return answer.get(30, TimeUnit.SECONDS).getResult() != AppendResult.NOT_LEADER;
+        }
+
+        boolean getsPreVote(String self, String raftId) {
+            return RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+                    .requestVote(
+                            RequestVoteRequestProto.newBuilder()
+                                    .setServerRequest(heartbeat(self, 1, raftId).getServerRequest())
+                                    .setPreVote(true)
+                                    .setCandidateTerm(1)
+                                    .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(1))
+                                    .build())
+                    .getServerReply()
+                    .getSuccess();
         }
 
         private static AppendEntriesRequestProto.Builder heartbeat(

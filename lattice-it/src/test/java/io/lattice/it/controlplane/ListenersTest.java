@@ -157,24 +157,22 @@ class ListenersTest {
         }
         assertThat(put(demoted, "listening")).isPositive();
         assertThat(get(voters.getFirst())).isEqualTo("listening");
-        assertThat(leftBehind(demoted)).hasSize(demoted == LISTENER ? 2 : 1);
+        assertThat(lattice.node(demoted).directory().resolve("data/left")).doesNotExist();
 
         cp.putGroup("g1", lattice, voters, List.of());
         for (int voter : voters) {
             awaitMembers(voter, voters, List.of());
         }
-        int before = demoted == LISTENER ? 2 : 1;
         Await.until(
                 "what the listener had is put aside",
                 LIMIT,
-                () -> leftBehind(demoted).size() == before + 1,
+                () -> leftBehind(demoted).size() == 1,
                 lattice::logTails);
         assertThat(put(voters.getLast(), "without it")).isPositive();
         assertThat(lattice.process(demoted).isAlive()).isTrue();
         return demoted;
     }
 
-    /// It finds that it is leaving its only group as soon as it has opened it.
     private void aListenerThatIsMadeAVoterWhileItIsAwayComesBackAsOne(int node) {
         List<Integer> voters = IntStream.range(0, 3).filter(i -> i != node).boxed().toList();
         cp.putGroup("g1", lattice, voters, List.of(node));

@@ -6,6 +6,7 @@ import io.lattice.gateway.raft.log.RaftFolders;
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.peer.GroupSender;
 import io.lattice.gateway.raft.peer.PeerClients;
+import io.lattice.gateway.raft.peer.PeerTls;
 import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.gateway.raft.ratis.RatisCalls;
 import io.lattice.statemachine.backup.RestoredState;
@@ -17,7 +18,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +35,7 @@ public final class GroupOpener {
     private final RaftGroupId groupId;
     private final Supplier<GroupSettings> group;
     private final RatisCalls calls;
-    private final @Nullable GrpcTlsConfig tls;
+    private final @Nullable PeerTls tls;
     private final Duration electionTimeoutMax;
     private final BooleanSupplier stopping;
     private final RestoredState restored;
@@ -58,7 +58,7 @@ public final class GroupOpener {
             RaftGroupId groupId,
             Supplier<GroupSettings> group,
             RatisCalls calls,
-            @Nullable GrpcTlsConfig tls,
+            @Nullable PeerTls tls,
             Duration electionTimeoutMax,
             BooleanSupplier stopping)
             throws IOException {
@@ -271,7 +271,7 @@ public final class GroupOpener {
 
     /// Connections to the other members, by node id, and to any node by "host:port".
     private PeerClients configuredClients() {
-        return new PeerClients(
+        return PeerClients.forStart(
                 self(),
                 node -> node.contains(":") ? node : addressOf(node),
                 tls,

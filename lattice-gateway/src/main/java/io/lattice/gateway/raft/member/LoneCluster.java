@@ -6,6 +6,7 @@ import io.lattice.gateway.raft.log.LogRepair;
 import io.lattice.gateway.raft.log.RaftFolders;
 import io.lattice.gateway.raft.peer.GroupSender;
 import io.lattice.gateway.raft.peer.PeerClients;
+import io.lattice.gateway.raft.peer.PeerTls;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.backup.RestoredState;
@@ -26,7 +27,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 public record LoneCluster(
         NodeSettings settings,
         List<GroupSettings> groups,
-        @Nullable GrpcTlsConfig tls,
+        @Nullable PeerTls tls,
         Duration electionTimeoutMax) {
     private static final Logger LOG = LoggerFactory.getLogger(LoneCluster.class);
 

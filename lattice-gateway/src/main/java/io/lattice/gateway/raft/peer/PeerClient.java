@@ -49,6 +49,7 @@ final class PeerClient implements AutoCloseable {
     private final long silenceNanosMax;
 
     private final LongSupplier clock;
+    private final Runnable failing;
     private final Map<Long, Consumer<@Nullable PeerReply>> pending = new HashMap<>();
     private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
@@ -60,11 +61,14 @@ final class PeerClient implements AutoCloseable {
 
     /// @param electionTimeoutMax as it suits the distance between the nodes
     /// @param clock nanoseconds
+    /// @param failing runs whenever a stream breaks that has brought no reply; must not block
     PeerClient(
             String peer,
             Supplier<ManagedChannel> connector,
             Duration electionTimeoutMax,
-            LongSupplier clock) {
+            LongSupplier clock,
+            Runnable failing) {
+        this.failing = failing;
         this.peer = peer;
         this.connector = connector;
         this.silenceNanosMax =
@@ -234,8 +238,12 @@ final class PeerClient implements AutoCloseable {
         // Guarded by the client's lock. A stream may break while it is being opened.
         private boolean ended;
 
+        // Only the transport's callbacks use this, and they run one at a time.
+        private boolean replied;
+
         @Override
         public void onNext(PeerReply reply) {
+            replied = true;
             Consumer<@Nullable PeerReply> callback;
             synchronized (PeerClient.this) {
                 if (stream != this) {
@@ -252,6 +260,9 @@ final class PeerClient implements AutoCloseable {
         @Override
         public void onError(Throwable t) {
             LOG.debug("the stream to {} broke", peer, t);
+            if (!replied) {
+                failing.run();
+            }
             ended();
         }
 

@@ -7,14 +7,11 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
-import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.apache.ratis.grpc.GrpcTlsConfig;
-import org.apache.ratis.grpc.GrpcUtil;
 import org.jspecify.annotations.Nullable;
 
 /// The connections to the other nodes, one each, made when first needed. Thread-safe.
@@ -24,12 +21,13 @@ public final class PeerClients implements PeerSender, AutoCloseable {
 
     private final Metadata sender = new Metadata();
     private final Function<String, @Nullable String> addressOf;
-    private final @Nullable SslContext ssl;
+    private final @Nullable PeerTls tls;
+    private final boolean starting;
     private final Duration electionTimeoutMax;
     private final Map<String, Connection> connections = new ConcurrentHashMap<>();
 
     /// A connection, and where it goes.
-    private record Connection(String address, PeerClient client) {}
+    private record Connection(String address, boolean secured, PeerClient client) {}
 
     /// @param self this node's identity, for those who are asked
     /// @param addressOf a node's Raft address "host:port" by its name, or null if it isn't a member
@@ -38,12 +36,32 @@ public final class PeerClients implements PeerSender, AutoCloseable {
     public PeerClients(
             String self,
             Function<String, @Nullable String> addressOf,
-            @Nullable GrpcTlsConfig tls,
+            @Nullable PeerTls tls,
             Duration electionTimeoutMax) {
+        this(self, addressOf, tls, electionTimeoutMax, false);
+    }
+
+    private PeerClients(
+            String self,
+            Function<String, @Nullable String> addressOf,
+            @Nullable PeerTls tls,
+            Duration electionTimeoutMax,
+            boolean starting) {
         this.sender.put(PeerTraffic.SENDER, self);
         this.addressOf = addressOf;
-        this.ssl = GrpcUtil.buildSslContextForClient(tls);
+        this.tls = tls;
         this.electionTimeoutMax = electionTimeoutMax;
+        this.starting = starting;
+    }
+
+    /// Returns connections for a node that waits for others before it can start. The log then says every
+    /// few seconds why a node gives no response.
+    public static PeerClients forStart(
+            String self,
+            Function<String, @Nullable String> addressOf,
+            @Nullable PeerTls tls,
+            Duration electionTimeoutMax) {
+        return new PeerClients(self, addressOf, tls, electionTimeoutMax, true);
     }
 
     @Override
@@ -71,21 +89,28 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         String address = addressOf.apply(nodeId);
         return address == null
                 ? null
-                : connections
-                        .computeIfAbsent(
-                                nodeId,
-                                id ->
-                                        new Connection(
-                                                address,
-                                                new PeerClient(
-                                                        id,
-                                                        () -> connect(address),
-                                                        electionTimeoutMax,
-                                                        System::nanoTime)))
-                        .client();
+                : connections.computeIfAbsent(nodeId, id -> connection(id, address)).client();
     }
 
-    private ManagedChannel connect(String address) {
+    private Connection connection(String nodeId, String address) {
+        boolean secured = usesTls(address);
+        PeerTroubles troubles = new PeerTroubles(new PeerDiagnosis(address, tls), starting);
+        return new Connection(
+                address,
+                secured,
+                new PeerClient(
+                        nodeId,
+                        () -> connect(address, secured),
+                        electionTimeoutMax,
+                        System::nanoTime,
+                        troubles::failed));
+    }
+
+    private boolean usesTls(String address) {
+        return tls != null && tls.schemes().usesTls(address);
+    }
+
+    private ManagedChannel connect(String address, boolean secured) {
         NettyChannelBuilder builder =
                 NettyChannelBuilder.forTarget(address)
                         .proxyDetector(target -> null)
@@ -94,18 +119,19 @@ public final class PeerClients implements PeerSender, AutoCloseable {
                         .directExecutor()
                         .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                         .maxInboundMessageSize(MESSAGE_BYTES_MAX);
-        if (ssl != null) {
-            builder.useTransportSecurity().sslContext(ssl);
+        if (tls != null && secured) {
+            builder.useTransportSecurity().sslContext(tls.outgoing());
         } else {
             builder.negotiationType(NegotiationType.PLAINTEXT);
         }
         return builder.build();
     }
 
-    /// Called regularly: closes the connections to former members and to former addresses, and tends the others.
+    /// Called regularly: closes the connections to former members and to former peer URLs, and tends the others.
     public void tick() {
         connections.forEach((nodeId, connection) -> {
-            if (connection.address().equals(addressOf.apply(nodeId))) {
+            if (connection.address().equals(addressOf.apply(nodeId))
+                    && connection.secured() == usesTls(connection.address())) {
                 connection.client().tick();
             } else {
                 connections.remove(nodeId, connection);

@@ -53,8 +53,12 @@ public record PeerPort(
             Function<ByteString, PeerServer.Handler> groups) {
         this(
                 moreBinds,
-                tls == null ? null : new PeerServerTls(tls),
-                new PeerGuard(raftId, tls != null && tls.serversOnly(), isOpen, votes),
+                tls == null || tls.port() == null ? null : new PeerServerTls(tls.port()),
+                new PeerGuard(
+                        raftId,
+                        tls != null && tls.port() != null && tls.serversOnly(),
+                        isOpen,
+                        votes),
                 groups);
     }
 

@@ -14,8 +14,8 @@ import javax.net.ssl.SSLSessionContext;
 final class PeerServerTls extends SslContext {
     private final Supplier<SslContext> current;
 
-    PeerServerTls(PeerTls tls) {
-        this.current = tls.port();
+    PeerServerTls(Supplier<SslContext> current) {
+        this.current = current;
     }
 
     @Override

@@ -50,6 +50,13 @@ final class PeerChannels {
         }
     }
 
+    /// Replaces the connections to an address, "host:port". Doesn't block.
+    void reconnect(String address) {
+        peers().stream()
+                .filter(peer -> peer.getAddress().equalsIgnoreCase(address))
+                .forEach(peer -> connectAnew(peer.getId()));
+    }
+
     /// All that Ratis has heard of, former members among them.
     Collection<RaftPeer> peers() {
         return newest.values();

@@ -25,10 +25,12 @@ import java.util.function.BooleanSupplier;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.server.PeerDialing;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -114,9 +116,6 @@ public final class RatisServer {
                         forgottenAfter,
                         groups::stored)
                 .register(parameters);
-        if (tls != null) {
-            GrpcConfigKeys.TLS.setConf(parameters, tls.config());
-        }
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 new PeerPort(
@@ -141,6 +140,15 @@ public final class RatisServer {
                         .setParameters(parameters)
                         .build();
         RaftServerConfigKeys.setStorageDir(server.getProperties(), directories);
+        if (tls != null) {
+            dialWith(tls);
+        }
+    }
+
+    private void dialWith(PeerTls tls) {
+        RaftServerRpc rpc = server.getServerRpc();
+        PeerDialing.install(VotesFirst.behind(rpc), server.getProperties(), tls::towards);
+        tls.schemes().onChange(VotesFirst.of(rpc).channels()::reconnect);
     }
 
     /// Ratis wraps what goes wrong while it starts.

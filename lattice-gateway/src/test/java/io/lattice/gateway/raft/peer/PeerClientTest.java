@@ -40,7 +40,8 @@ class PeerClientTest {
                                                 .usePlaintext()
                                                 .build(),
                                 Duration.ofMillis(electionMs),
-                                clock::get)) {
+                                clock::get,
+                                () -> {})) {
             client.send(
                     PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()),
                     reply -> answers.add(Optional.ofNullable(reply)));

@@ -1,0 +1,72 @@
+package io.lattice.gateway.raft.peer;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+/// Says for each Raft address whether a node with certificates dials it with TLS. A failed handshake never
+/// leads to plain text: only a peer URL with `http` does. Thread-safe.
+public final class PeerSchemes {
+    private static final String HTTPS = "https://";
+    private static final String SCHEME_END = "://";
+
+    private final boolean byUrl;
+    private final boolean otherwise;
+    private final Map<String, Boolean> tlsByAddress = new ConcurrentHashMap<>();
+    private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
+
+    private PeerSchemes(boolean byUrl, boolean otherwise) {
+        this.byUrl = byUrl;
+        this.otherwise = otherwise;
+    }
+
+    /// Returns schemes that dial every address with TLS, whatever the peer URLs say.
+    public static PeerSchemes alwaysTls() {
+        return new PeerSchemes(false, true);
+    }
+
+    /// Returns schemes that follow the members' peer URLs.
+    ///
+    /// @param urls the peer URLs that count until the cluster has agreed on others
+    /// @param otherwise whether an address without a known URL is dialled with TLS
+    public static PeerSchemes byUrl(Collection<String> urls, boolean otherwise) {
+        PeerSchemes schemes = new PeerSchemes(true, otherwise);
+        schemes.learn(urls);
+        return schemes;
+    }
+
+    /// Returns whether peer URLs have any effect.
+    public boolean followsUrls() {
+        return byUrl;
+    }
+
+    /// Returns whether an address, "host:port", is dialled with TLS.
+    public boolean usesTls(String address) {
+        return tlsByAddress.getOrDefault(address.toLowerCase(Locale.ROOT), otherwise);
+    }
+
+    /// Goes by these peer URLs from now on.
+    public void learn(Collection<String> urls) {
+        if (!byUrl) {
+            return;
+        }
+        for (String url : urls) {
+            String address = url.substring(url.indexOf(SCHEME_END) + SCHEME_END.length());
+            boolean before = usesTls(address);
+            boolean tls = url.startsWith(HTTPS);
+            tlsByAddress.put(address.toLowerCase(Locale.ROOT), tls);
+            if (tls != before) {
+                listeners.forEach(listener -> listener.accept(address));
+            }
+        }
+    }
+
+    /// Registers a listener that gets each address whose scheme changes. It must not block.
+    public void onChange(Consumer<String> listener) {
+        listeners.add(listener);
+    }
+}

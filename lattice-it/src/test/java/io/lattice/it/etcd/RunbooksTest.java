@@ -1,0 +1,131 @@
+package io.lattice.it.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.it.MemberList;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.TestCertificates;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+
+/// What etcd's operators do to members on a bad day works, or the log says what to do instead.
+class RunbooksTest {
+    private static final String EXISTING = "--initial-cluster-state=existing";
+    private static final String FORCE = "--force-new-cluster";
+
+    private EtcdMembers members;
+
+    @BeforeEach
+    void prepare(TestInfo test) throws IOException {
+        members = new EtcdMembers("RunbooksTest-" + test.getTestMethod().orElseThrow().getName());
+    }
+
+    @AfterEach
+    void stop() {
+        members.close();
+    }
+
+    private String cluster(String first, String second) {
+        return "%s=%s,%s=%s".formatted(first, members.peer(0), second, members.peer(1));
+    }
+
+    @Test
+    void aRenamedMemberIsJoinedByOneWithItsFormerNameWhichSurvivesItAsALearner() {
+        members.start(0, "default", "default=" + members.peer(0));
+        members.await(0, "put", "k", "kept");
+        var clusterId = members.header(0).get("cluster_id");
+        members.start(0, "first", "first=" + members.peer(0));
+        members.await(0, "member", "add", "default", "--learner", "--peer-urls=" + members.peer(1));
+
+        members.start(1, "default", cluster("first", "default"), EXISTING);
+
+        assertThat(members.header(1).get("cluster_id")).isEqualTo(clusterId);
+        assertThat(MemberList.complete(() -> members.etcdctl(0).run("member", "list")))
+                .contains(", first, " + members.peer(0), ", default, " + members.peer(1));
+
+        members.start(0, "first", cluster("first", "default"));
+        members.await(0, "put", "k", "kept too");
+        members.kill(0);
+        members.start(1, "default", cluster("first", "default"), EXISTING, FORCE);
+
+        members.await(1, "put", "after", "1");
+        assertThat(members.await(1, "get", "k", "--rev=2", "--print-value-only"))
+                .isEqualTo("kept\n");
+        assertThat(members.header(1).get("cluster_id"))
+                .as("the terms start again")
+                .isNotEqualTo(clusterId);
+    }
+
+    @Test
+    void aRestoredMemberSaysHowToServeAloneAndDoes() {
+        members.start(0, "a", cluster("a", "b"), FORCE);
+        members.await(0, "put", "k", "saved");
+        String snapshot = members.path("backup.db").toString();
+        members.await(0, "snapshot", "save", snapshot);
+        members.kill(0);
+        TestCluster.deleteTree(members.data(0));
+        List<String> restore = new ArrayList<>(Tools.lattice());
+        restore.addAll(List.of("snapshot", "restore", snapshot, "--data-dir=" + members.data(0)));
+        var _ = Command.run(EtcdMembers.LIMIT, restore).orThrow();
+
+        members.start(0, "a", cluster("a", "b"));
+        members.awaitLog(0, "A restored snapshot is waiting here");
+        members.awaitLog(0, "it is down or unreachable");
+        members.start(0, "a", cluster("a", "b"), FORCE);
+
+        assertThat(members.await(0, "get", "k", "--print-value-only")).isEqualTo("saved\n");
+    }
+
+    @Test
+    void peersMoveToTlsOneAtATime() {
+        TestCertificates tls = TestCertificates.create(members.path("tls"), List.of("127.0.0.1"));
+        String[] files = {
+            "--peer-cert-file=" + tls.serverCertificate(),
+            "--peer-key-file=" + tls.serverKey(),
+            "--peer-trusted-ca-file=" + tls.ca()
+        };
+        members.start(0, "a", cluster("a", "b"), files);
+        members.start(1, "b", cluster("a", "b"), files);
+        members.await(0, "put", "k", "plain");
+
+        for (int member = 0; member < 2; member++) {
+            String url = members.peer("https", member);
+            // The members dial the new URL at once, so the response may not arrive.
+            members.etcdctl(1 - member)
+                    .run("member", "update", members.id(member), "--peer-urls=" + url);
+            String[] options =
+                    Stream.concat(
+                                    Stream.of(files),
+                                    Stream.of(
+                                            "--listen-peer-urls=" + url,
+                                            "--initial-advertise-peer-urls=" + url))
+                            .toArray(String[]::new);
+            // The list of the first start stays, as it does in most unit files.
+            members.start(member, member == 0 ? "a" : "b", cluster("a", "b"), options);
+
+            members.await(member, "put", "k", url);
+            assertThat(members.await(1 - member, "get", "k", "--print-value-only")).contains(url);
+        }
+        assertThat(members.await(0, "member", "list"))
+                .contains(members.peer("https", 0), members.peer("https", 1));
+    }
+
+    @Test
+    void aMemberThatIsToJoinAnEtcdSaysSo() {
+        members.start(List.of(Tools.pinned("etcd").toString()), 0, "a", "a=" + members.peer(0));
+        members.await(0, "member", "add", "b", "--learner", "--peer-urls=" + members.peer(1));
+
+        members.start(1, "b", cluster("a", "b"), EXISTING);
+
+        members.awaitLog(1, "it is an etcd");
+        assertThat(members.logTails()).contains("lattice migrate");
+    }
+}
