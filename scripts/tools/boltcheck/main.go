@@ -3,8 +3,9 @@
 //	boltcheck [-seed N] FILE…
 //
 // It opens each file, runs bbolt's consistency check, and deletes all records in random order over
-// several transactions, checking after each. The deletions matter: bbolt's check accepts trees on
-// which its rebalancing panics, such as a branch with a single child. The files are changed.
+// several transactions, checking after each. It also requires two children of every branch: bbolt's
+// check accepts a branch with one, and only some orders of deletions panic on it. The files are
+// changed.
 //
 // For each bucket it prints the file's name, the bucket's name and the number of records.
 // Exit status: 0 all files are sound, 1 one is not, 2 wrong usage.
@@ -61,6 +62,9 @@ func checkFile(path string, random *rand.Rand) (err error) {
 	if err := db.View(checkPages); err != nil {
 		return err
 	}
+	if err := db.View(checkBranches); err != nil {
+		return err
+	}
 	records, err := list(db, filepath.Base(path))
 	if err != nil {
 		return err
@@ -84,6 +88,22 @@ func checkPages(tx *bolt.Tx) error {
 		found = append(found, err)
 	}
 	return errors.Join(found...)
+}
+
+func checkBranches(tx *bolt.Tx) error {
+	for id := 0; ; id++ {
+		page, err := tx.Page(id)
+		if page == nil {
+			return err
+		}
+		if page.Type == "branch" && page.Count < 2 {
+			return fmt.Errorf("the branch on page %d has %d children; allowed 2 or more", id, page.Count)
+		}
+		// The header of a free page is stale.
+		if page.Type != "free" {
+			id += page.OverflowCount
+		}
+	}
 }
 
 // list returns the records of all buckets and prints how many each bucket has.

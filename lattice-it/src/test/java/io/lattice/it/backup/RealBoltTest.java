@@ -34,22 +34,23 @@ class RealBoltTest {
     /// The sizes of a record.
     private record Sizes(int key, int value) {}
 
-    /// A branch has room for 123 revisions, etcd's keys. Each record here takes a leaf of its own.
+    /// A branch has room for 123 revisions, etcd's keys. A leaf takes two of these records, so a
+    /// deletion leaves it too small, and bbolt merges it with a sibling.
     @Test
     void historiesAroundTheSizesThatFillABranch() throws IOException {
-        IntStream counts = IntStream.concat(IntStream.range(120, 128), IntStream.range(242, 250));
+        IntStream counts = IntStream.concat(IntStream.range(242, 252), IntStream.range(486, 496));
 
-        assertSound(counts.mapToObj(n -> Collections.nCopies(n, new Sizes(17, 2100))).toList());
+        assertSound(counts.mapToObj(n -> Collections.nCopies(n, new Sizes(17, 1500))).toList());
     }
 
-    /// A branch has room for four, three, two, one or none of these keys. The counts cover each way
-    /// to end a tree of up to three levels of branches.
+    /// A branch has room for four, three, two, one or none of these keys. The counts yield trees
+    /// with up to three or four levels of branches.
     @ParameterizedTest
     @ValueSource(ints = {1000, 1300, 2024, 2025, 4064, 4065})
     void everyCountOfLongKeys(int keyBytes) throws IOException {
-        Sizes sizes = new Sizes(keyBytes, 1100);
+        Sizes sizes = new Sizes(keyBytes, 700);
 
-        assertSound(IntStream.range(0, 45).mapToObj(n -> Collections.nCopies(n, sizes)).toList());
+        assertSound(IntStream.range(0, 56).mapToObj(n -> Collections.nCopies(n, sizes)).toList());
     }
 
     /// bbolt doesn't insert keys above 32 KiB, but it reads and deletes them.
