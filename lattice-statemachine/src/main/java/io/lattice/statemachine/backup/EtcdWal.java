@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The write-ahead log of an etcd from 3.4 on: files `SEQUENCE-INDEX.wal`, both numbers in hex, where
-/// the index is that of the first entry in the file. Nothing is ever written to it.
+/// The write-ahead log of an etcd from 3.4 on: files `SEQUENCE-INDEX.wal`, both numbers in hex,
+/// where the index is that of the first entry in the file. This class only reads.
 final class EtcdWal {
     private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}-[0-7][0-9a-f]{15}\\.wal");
     private static final int INDEX_FROM = 17;
@@ -34,7 +34,7 @@ final class EtcdWal {
 
     /// Receives the contents of a log in the order in which they were written.
     interface Visitor {
-        /// An entry replaces all earlier ones of the same or a higher index. It may not be committed.
+        /// An entry replaces all earlier ones of the same or a higher index. It may be uncommitted.
         ///
         /// @param request an `InternalRaftRequest`; empty for a new leader's entry and for a change
         ///     of members

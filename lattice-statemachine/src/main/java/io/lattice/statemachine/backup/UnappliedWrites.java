@@ -67,7 +67,7 @@ public final class UnappliedWrites {
             throw new IOException(
                     """
                     %s lacks writes that etcd may have acknowledged: found entries up to index %d in the log %s; \
-                    allowed up to %d, where the database ends. That etcd was killed, crashed, or stopped while its cluster took writes.
+                    allowed up to %d, where the database ends. This happens when etcd is killed, crashes, or stops while its cluster takes writes.
                     %s\
                     """
                             .formatted(

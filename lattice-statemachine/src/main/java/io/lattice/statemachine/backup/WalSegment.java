@@ -29,7 +29,7 @@ final class WalSegment implements AutoCloseable {
     private static final int LENGTH_BITS = 56;
     private static final int REVERSED_POLYNOMIAL = 0x82F63B78;
 
-    /// Far above the requests that etcd is run with. It keeps a damaged length from filling the heap.
+    /// Far above etcd's usual request limits. It keeps a damaged length from filling the heap.
     private static final int RECORD_BYTES_MAX = 128 << 20;
 
     private final Path path;
@@ -92,7 +92,7 @@ final class WalSegment implements AutoCloseable {
         return item.type != 0 && checksum.getValue() == record.number(CHECKSUM) ? item : null;
     }
 
-    /// Java's CRC32C takes no initial value, so this feeds it the four bytes that lead to the value.
+    /// Java's CRC32C takes no initial value, so this feeds it four bytes that yield the value.
     /// They are found by running its shift register backwards.
     private void continueFrom(int value) {
         int register = ~value;
@@ -106,7 +106,7 @@ final class WalSegment implements AutoCloseable {
                         .putInt(0, ~register));
     }
 
-    /// Whether the frame's part of any disk sector is all zeros, which is how etcd tells a torn write.
+    /// Whether the frame's part of any disk sector is all zeros: etcd's sign of a torn write.
     private boolean hasUnwrittenSector(byte[] frame) {
         boolean isZero = true;
         for (int i = 0; i < frame.length; i++) {
