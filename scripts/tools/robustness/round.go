@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +47,7 @@ func (l *life) play(s settings, seed uint64) *result {
 		r.failed(err)
 		return r.result
 	}
-	err := r.load(ctx)
+	err := r.loadGuarded(ctx)
 	for _, a := range r.accounts {
 		err = errors.Join(err, a.close())
 	}
@@ -83,6 +84,25 @@ func (r *round) draw(s settings) (err error) {
 		r.staying = r.change.Staying
 	}
 	return err
+}
+
+// loadGuarded calls load, and ends it at once if a promoted member loses its data.
+func (r *round) loadGuarded(ctx context.Context) error {
+	if r.change == nil {
+		return r.load(ctx)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	lost := make(chan error)
+	go func() {
+		err := r.change.Guard(ctx)
+		if err != nil {
+			cancel()
+		}
+		lost <- err
+	}()
+	err := r.load(ctx)
+	cancel()
+	return cmp.Or(<-lost, err)
 }
 
 // load runs the clients through the faults and the recovery, until all nodes and watches have caught up.
@@ -165,7 +185,7 @@ func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 	if len(r.abuses) > 0 {
 		earliest = later(healed, began.Add(abuseMin))
 	}
-	return healed, r.awaitWrites(change, earliest)
+	return healed, r.awaitWrites(ctx, change, earliest)
 }
 
 // task is a goroutine. Its error may be read once ended is closed.
@@ -202,7 +222,7 @@ func (e *stalledError) Error() string {
 
 // awaitWrites waits until the change has ended, and each tenant has a write acknowledged that started
 // after that and after earliest. A new member's transfer is no excuse for a long pause of the writes.
-func (r *round) awaitWrites(change *task, earliest time.Time) error {
+func (r *round) awaitWrites(ctx context.Context, change *task, earliest time.Time) error {
 	limit := min(recoveryMax, cluster.Patience/2)
 	undisturbed := time.Now()
 	for changing := change.ended; ; {
@@ -212,6 +232,8 @@ func (r *round) awaitWrites(change *task, earliest time.Time) error {
 				return change.err
 			}
 			changing, earliest = nil, later(earliest, time.Now())
+		case <-ctx.Done():
+			return ctx.Err()
 		case <-time.After(writePoll):
 		}
 		if err := r.cluster.Revive(); err != nil {

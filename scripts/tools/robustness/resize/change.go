@@ -33,6 +33,8 @@ type Change struct {
 	powerCuts bool
 	// disturbing is true while the change keeps nodes down or cut off.
 	disturbing atomic.Bool
+	// guarded is true from the start of the promotion on.
+	guarded atomic.Bool
 }
 
 // Prepare chooses the subject, and sets it up if it is new. No other goroutine may use the cluster
@@ -228,10 +230,17 @@ func (c *Change) victims(ctx context.Context, side string) []*cluster.Node {
 		victims = append(victims, c.Subject)
 	}
 	if side != subject {
-		leader := c.cluster.Leader(ctx)
-		victims = append(victims, c.Staying[max(0, slices.Index(c.Staying, leader))])
+		victims = append(victims, c.peer(ctx))
 	}
 	return victims
+}
+
+// peer returns the leader among the staying nodes, or else the first of them.
+func (c *Change) peer(ctx context.Context) *cluster.Node {
+	// A node that doesn't answer must not delay the kill beyond its step.
+	ctx, cancel := context.WithTimeout(ctx, retryPause)
+	defer cancel()
+	return c.Staying[max(0, slices.Index(c.Staying, c.cluster.Leader(ctx)))]
 }
 
 func (c *Change) each(nodes []*cluster.Node, do func(*cluster.Node) error) error {

@@ -65,6 +65,8 @@ const (
 	membersMax = 3
 	beginMax   = 2 * time.Second
 	downMax    = 2 * time.Second
+	// shareMax leaves enough of the data for a kill at "fetching" to interrupt the transfer.
+	shareMax = 0.7
 	// inFlightMax is the longest time between the start of a request and the kill that interrupts it.
 	inFlightMax = 300 * time.Millisecond
 )
@@ -97,7 +99,7 @@ type kill struct {
 
 // Draw chooses the change of a round for a cluster of that size.
 func Draw(random *rand.Rand, size int, choices Choices) Plan {
-	p := Plan{Kind: []Kind{AddVoter, AddLearner}[random.IntN(2)], after: span(random, beginMax), pick: random.IntN(size), share: random.Float64()}
+	p := Plan{Kind: []Kind{AddVoter, AddLearner}[random.IntN(2)], after: span(random, beginMax), pick: random.IntN(size), share: shareMax * random.Float64()}
 	if choices.Join != "" {
 		p.Kind = choices.Join
 	}

@@ -19,28 +19,28 @@ func (e *LostError) Error() string {
 	return fmt.Sprintf("%s had the whole ballast as a learner, but %s", e.Node, e.Evidence)
 }
 
-// promote makes the subject a voter, and watches its disk until it serves as one.
+// promote makes the subject a voter, and waits until it serves as one.
 func (c *Change) promote(ctx context.Context) error {
 	promote := func(ctx context.Context, via *cluster.Node) error { return c.roster.Promote(ctx, via, c.Subject) }
 	serve := func(ctx context.Context, _ *cluster.Node) error {
 		_, err := c.cluster.Tenants[0].Probe(c.Subject).Get(ctx, "probe")
 		return err
 	}
-	ended := make(chan struct{})
-	steps := func(ctx context.Context) error {
-		defer close(ended)
-		return inOrder(ctx,
-			together(c.repeating("be promoted", promote), c.killing(promoting)),
-			c.killing(promoted),
-			c.repeating("serve as a voter", serve))
-	}
-	return together(steps, func(context.Context) error { return c.keepsFilesUntil(ended) })(ctx)
+	c.guarded.Store(true)
+	return inOrder(ctx,
+		together(c.repeating("be promoted", promote), c.killing(promoting)),
+		c.killing(promoted),
+		c.repeating("serve as a voter", serve))
 }
 
-// keepsFilesUntil checks that the subject's files stay large enough to hold the ballast, which can't
-// be compressed. The margin is for a file that a power cut rewrites.
-func (c *Change) keepsFilesUntil(ended <-chan struct{}) error {
-	for {
+// Guard watches the subject's disk from the start of its promotion until ctx ends. It fails with a
+// LostError if the files become too small to hold the ballast, which can't be compressed. The margin
+// is for a file that a power cut rewrites.
+func (c *Change) Guard(ctx context.Context) error {
+	for c.Kind == AddLearner && sleep(ctx, diskPoll) == nil {
+		if !c.guarded.Load() {
+			continue
+		}
 		used, err := c.Subject.Disk.Used()
 		if err != nil {
 			return err
@@ -48,12 +48,8 @@ func (c *Change) keepsFilesUntil(ended <-chan struct{}) error {
 		if used < c.ballast.Bytes/2 {
 			return &LostError{c.Subject.Name, fmt.Sprintf("its files then took %d bytes, and the ballast has %d", used, c.ballast.Bytes)}
 		}
-		select {
-		case <-ended:
-			return nil
-		case <-time.After(diskPoll):
-		}
 	}
+	return nil
 }
 
 // servesAloneAfter restarts the subject without a link to its peers, and checks that it still serves

@@ -20,27 +20,33 @@ import (
 // This file has the abuses that a node must refuse.
 
 const (
-	// overshootBytes is far more than fits into the quota and the time that a node takes to measure.
-	overshootBytes = 2 * quotaBytes
+	// reopeningsMax is how often a refused tenant may find room again, because the space of the last
+	// round's junk is freed late.
+	reopeningsMax = 1
 	// accessGrace is the time that a node may take to end the streams of a tenant without access.
 	accessGrace = 2 * time.Second
 )
 
 // disarmAlarms responds to each refusal for lack of space by disarming the alarm, without making room.
 func disarmAlarms(ctx context.Context, s *session) error {
-	value := make([]byte, 200_000)
-	refused, beyond := false, 0
+	value := make([]byte, largeLength)
+	disarmed, reopened, beyond := false, 0, 0
 	for ; ctx.Err() == nil; rest(ctx, refusedPause/2) {
 		_, _ = rand.Read(value)
 		_, err := s.Put(ctx, junkPrefix+uniqueName(), string(value))
 		if errors.Is(err, rpctypes.ErrNoSpace) {
-			refused = true
+			disarmed = true
 			_, _ = s.AlarmDisarm(ctx, &clientv3.AlarmMember{})
-		} else if err == nil && refused {
+		}
+		if err == nil && disarmed {
+			disarmed = false
+			reopened++
+		}
+		if err == nil && reopened > reopeningsMax {
 			beyond += len(value)
 		}
-		if beyond > overshootBytes {
-			return breach(fmt.Sprintf("the tenant stored %d further bytes after it had reached its quota of %d", beyond, quotaBytes))
+		if beyond > quotaBytes/2 {
+			return breach(fmt.Sprintf("the tenant went on writing after it had reached its quota of %d bytes %d times", quotaBytes, reopened))
 		}
 	}
 	return nil

@@ -5,7 +5,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -19,14 +19,19 @@ public final class BrokenBuild {
     private BrokenBuild() {}
 
     public static void main(String[] arguments) throws IOException {
-        Set<Defect> missing = EnumSet.allOf(Defect.class);
+        Set<Detour> missing = new HashSet<>();
+        for (Defect defect : Defect.values()) {
+            missing.addAll(defect.detours());
+        }
         for (Path jar : jars(Path.of(arguments[0]))) {
             try (FileSystem content = FileSystems.newFileSystem(jar)) {
                 for (Defect defect : Defect.values()) {
-                    Path file = content.getPath(defect.className().replace('.', '/') + ".class");
-                    if (Files.exists(file)) {
-                        Files.write(file, Detour.all(defect, Files.readAllBytes(file)));
-                        missing.remove(defect);
+                    for (Detour detour : defect.detours()) {
+                        Path file = content.getPath(detour.classFile());
+                        if (Files.exists(file)) {
+                            Files.write(file, detour.insert(defect, Files.readAllBytes(file)));
+                            missing.remove(detour);
+                        }
                     }
                 }
             }

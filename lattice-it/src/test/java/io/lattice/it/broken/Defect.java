@@ -7,55 +7,84 @@ import java.util.Locale;
 enum Defect {
     /// Writes are answered though the log isn't synced.
     UNSYNCED_LOG(
-            "org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel",
-            new Detour("FileChannel.force", "forceNothing")),
+            new Detour(
+                    "org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel",
+                    "FileChannel.force",
+                    "forceNothing")),
 
     /// A leader takes its own word for it that it leads.
     STALE_READ(
-            "io.lattice.gateway.raft.read.ReadIndex",
-            new Detour("ReadRound.confirm", "confirmAlone")),
+            new Detour(
+                    "io.lattice.gateway.raft.read.ReadIndex", "ReadRound.confirm", "confirmAlone")),
 
     /// A watch stream now and then lacks an event.
     DROPPED_EVENT(
-            "io.lattice.statemachine.watch.WatchHub",
-            new Detour("Subscriber.offer", "offerMostly")),
+            new Detour(
+                    "io.lattice.statemachine.watch.WatchHub", "Subscriber.offer", "offerMostly")),
 
     /// A watch stream now and then has an event twice.
     DOUBLED_EVENT(
-            "io.lattice.statemachine.watch.WatchHub", new Detour("Subscriber.offer", "offerTwice")),
+            new Detour("io.lattice.statemachine.watch.WatchHub", "Subscriber.offer", "offerTwice")),
 
     /// Each node counts the time of leases by itself.
     OWN_LEASE_CLOCK(
-            "io.lattice.statemachine.lease.Lessor",
-            new Detour("LeaseTick.getElapsedMs", "elapsedHere")),
+            new Detour(
+                    "io.lattice.statemachine.lease.Lessor",
+                    "LeaseTick.getElapsedMs",
+                    "elapsedHere")),
 
     /// A lease ends and leaves its keys.
     KEYS_WITHOUT_LEASE(
-            "io.lattice.statemachine.lease.Lessor",
-            new Detour("LeaseKeys.deleteAll", "deleteNothing")),
+            new Detour(
+                    "io.lattice.statemachine.lease.Lessor",
+                    "LeaseKeys.deleteAll",
+                    "deleteNothing")),
 
     /// One node now and then stores something else than the others.
     DIFFERENT_REPLICA(
-            "io.lattice.statemachine.txn.KeyOperations",
-            new Detour("WriteTxn.put", "putDifferently")),
+            new Detour(
+                    "io.lattice.statemachine.txn.KeyOperations", "WriteTxn.put", "putDifferently")),
 
     /// A node that was sent a snapshot loses what comes right behind it.
     LOST_TAIL(
-            "io.lattice.statemachine.raft.LatticeStateMachine",
-            new Detour("ApplyListener.snapshotInstalled", "noteSnapshot"),
-            new Detour("StateStore.apply", "applyWithoutTail"));
+            new Detour(
+                    "io.lattice.statemachine.raft.LatticeStateMachine",
+                    "ApplyListener.snapshotInstalled",
+                    "noteSnapshot"),
+            new Detour(
+                    "io.lattice.statemachine.raft.LatticeStateMachine",
+                    "StateStore.apply",
+                    "applyWithoutTail")),
 
-    private final String className;
+    /// A new member becomes a voter before it has the data. After a restart it does not vote until its
+    /// own log names it as a voter.
+    EARLY_VOTER(
+            new Detour(
+                    "io.lattice.gateway.raft.member.Promotions",
+                    "Leadership.hasStored",
+                    "assumeStored"),
+            new Detour(
+                    "io.lattice.gateway.raft.ratis.RatisCalls",
+                    "MemberRoles.follow",
+                    "followNoLeader")),
+
+    /// A promoted learner deletes its log and its store, and joins again.
+    PROMOTION_DELETES(
+            new Detour(
+                    "io.lattice.gateway.node.HostedGroups", "HostedGroup.hasLeader", "denyLeader"),
+            new Detour(
+                    "io.lattice.gateway.node.HostedGroups",
+                    "GroupMember.askWhetherGone",
+                    "goneIfPromoted"),
+            new Detour(
+                    "io.lattice.gateway.node.HostedGroups",
+                    "RaftHost.release",
+                    "deleteIfPromoted"));
+
     private final List<Detour> detours;
 
-    Defect(String className, Detour... detours) {
-        this.className = className;
+    Defect(Detour... detours) {
         this.detours = List.of(detours);
-    }
-
-    /// The class that has the defect.
-    String className() {
-        return className;
     }
 
     List<Detour> detours() {

@@ -12,13 +12,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DefectTest {
     @ParameterizedTest
     @EnumSource(Defect.class)
-    void itsClassHasTheCallsThatGoElsewhere(Defect defect) throws IOException {
-        String file = "/" + defect.className().replace('.', '/') + ".class";
-        try (InputStream content =
-                Objects.requireNonNull(DefectTest.class.getResourceAsStream(file), file)) {
-            byte[] original = content.readAllBytes();
+    void itsClassesHaveTheCallsThatGoElsewhere(Defect defect) throws IOException {
+        for (Detour detour : defect.detours()) {
+            String file = "/" + detour.classFile();
+            try (InputStream content =
+                    Objects.requireNonNull(DefectTest.class.getResourceAsStream(file), file)) {
+                byte[] original = content.readAllBytes();
 
-            assertThat(Detour.all(defect, original)).isNotEqualTo(original);
+                assertThat(detour.insert(defect, original)).isNotEqualTo(original);
+            }
         }
     }
 }

@@ -10,42 +10,42 @@ import java.lang.constant.MethodTypeDesc;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
 import java.util.Arrays;
-import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Sends the calls of a method elsewhere, in nodes that have the defect.
 ///
+/// @param caller full name of the class whose calls go elsewhere
 /// @param called simple name of the method's class, and the method: `FileChannel.force`
 /// @param instead the method of [Replacements] that is called; it gets the object first, and then the arguments
-record Detour(String called, String instead) {
+record Detour(String caller, String called, String instead) {
     private static final ClassDesc REPLACEMENTS = ClassDesc.of(Replacements.class.getName());
     private static final MethodTypeDesc CHOSEN_TYPE =
             MethodTypeDesc.of(ConstantDescs.CD_boolean, ConstantDescs.CD_String);
 
-    /// A class with the detours of a defect.
+    /// Returns the path of the caller's class file within a jar.
+    String classFile() {
+        return caller.replace('.', '/') + ".class";
+    }
+
+    /// Returns the caller's class file with this detour, which nodes with the defect take.
     ///
-    /// @throws IllegalStateException if it lacks one of the calls: the product has changed, and the defect is none
-    static byte[] all(Defect defect, byte[] original) {
-        List<Detour> detours = defect.detours();
-        int[] found = new int[detours.size()];
+    /// @throws IllegalStateException if the class lacks the call, because the product has changed
+    byte[] insert(Defect defect, byte[] original) {
+        AtomicBoolean found = new AtomicBoolean();
         ClassFile file = ClassFile.of();
         byte[] changed =
                 file.transformClass(
                         file.parse(original),
                         ClassTransform.transformingMethodBodies((code, element) -> {
-                            for (int i = 0; i < found.length; i++) {
-                                if (element instanceof InvokeInstruction call
-                                        && detours.get(i).matches(call)) {
-                                    found[i]++;
-                                    detours.get(i).write(defect, call, code);
-                                    return;
-                                }
+                            if (element instanceof InvokeInstruction call && matches(call)) {
+                                found.set(true);
+                                write(defect, call, code);
+                            } else {
+                                code.with(element);
                             }
-                            code.with(element);
                         }));
-        for (int i = 0; i < found.length; i++) {
-            if (found[i] == 0) {
-                throw new IllegalStateException("no call of " + detours.get(i).called);
-            }
+        if (!found.get()) {
+            throw new IllegalStateException(caller + " has no call of " + called);
         }
         return changed;
     }

@@ -1,19 +1,29 @@
 package io.lattice.it.broken;
 
 import com.google.protobuf.ByteString;
+import io.lattice.gateway.raft.GroupMember;
+import io.lattice.gateway.raft.RaftHost;
+import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.LeaseTick;
+import io.lattice.proto.peer.LeaveReply;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.WriteTxn;
 import io.lattice.statemachine.raft.ApplyListener;
+import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.txn.Outcome;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /// What nodes with a defect do instead of the product's calls. Arguments of types that can't be seen here are objects.
@@ -31,6 +41,7 @@ public final class Replacements {
             System.getProperty("sun.java.command", "").contains("/n2/");
 
     private static final AtomicInteger CALLS = new AtomicInteger();
+    private static final Set<GroupMember> LISTENERS = ConcurrentHashMap.newKeySet();
     private static long tickedNanos = System.nanoTime();
     private static int left;
 
@@ -106,5 +117,41 @@ public final class Replacements {
         left--;
         store.advance(position);
         return Collections.nCopies(batch.getProposalsCount(), List.of());
+    }
+
+    public static boolean assumeStored(Object leadership, String raftId, long index) {
+        return true;
+    }
+
+    public static void followNoLeader(Object division) {}
+
+    /// Makes the node call [#goneIfPromoted] at each of its checks of a group.
+    public static boolean denyLeader(Object group) {
+        return false;
+    }
+
+    /// Reports a member as removed when it has gone from listener to voter, so that the node closes the
+    /// group by [#deleteIfPromoted] and opens it again.
+    public static void goneIfPromoted(
+            GroupMember member, boolean wanted, Consumer<LeaveReply> gone) {
+        RaftView view = member.node().view();
+        if (view.isListener()) {
+            LISTENERS.add(member);
+        } else if (LISTENERS.contains(member) && view.isVoter(view.raftId())) {
+            gone.accept(LeaveReply.getDefaultInstance());
+        }
+        if (wanted || view.leader() == null) {
+            member.askWhetherGone(wanted, gone);
+        }
+    }
+
+    public static void deleteIfPromoted(RaftHost host, GroupMember member) throws IOException {
+        if (!LISTENERS.remove(member)) {
+            host.release(member);
+            return;
+        }
+        for (Path folder : host.leave(member)) {
+            FileTrees.delete(folder);
+        }
     }
 }
