@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -158,8 +159,10 @@ func observeElections(ctx context.Context, s *session) error {
 	})
 }
 
-// raiseAlarms raises alarms for members that don't exist.
+// raiseAlarms raises alarms for members that don't exist. It starts late, because an alarm has the
+// round's other abuses refused.
 func raiseAlarms(ctx context.Context, s *session) error {
+	rest(ctx, 6*time.Second)
 	maintenance := pb.NewMaintenanceClient(s.ActiveConnection())
 	return flood(ctx, 16, func() error {
 		alarm := []pb.AlarmType{pb.AlarmType_NOSPACE, pb.AlarmType_CORRUPT}[rand.IntN(2)]
