@@ -5,6 +5,7 @@ import io.grpc.netty.GrpcSslContexts;
 import io.lattice.cp.client.Channels;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -36,7 +37,9 @@ public record ClusterAddress(
 
     private SslContext tls() throws IOException {
         try {
-            SslContextBuilder builder = GrpcSslContexts.forClient();
+            // The JDK's library takes every kind of key, on both sides.
+            SslContextBuilder builder =
+                    GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
             if (ca != null) {
                 builder.trustManager(ca.toFile());
             }
