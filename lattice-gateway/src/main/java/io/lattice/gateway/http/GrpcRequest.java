@@ -7,7 +7,9 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /// Counts what grpc-java holds of a call whose request is still arriving: the head, and the frames
-/// of an incomplete message. Belongs to the connection's event loop.
+/// of an incomplete message. It keeps a call's only message until the client ends the stream.
+///
+/// Belongs to the connection's event loop.
 final class GrpcRequest {
     /// The objects that hold one buffered frame.
     private static final int FRAME_BYTES = 256;
@@ -38,8 +40,17 @@ final class GrpcRequest {
         return claim.resize(headBytes + bufferedBytes);
     }
 
-    /// Follows the messages through a frame, without consuming it.
+    /// Counts a frame that does not end the stream, without consuming it.
     void add(ByteBuf frame) {
+        if (streaming) {
+            followMessages(frame);
+        }
+        if (keepsFrames()) {
+            bufferedBytes += FRAME_BYTES + frame.readableBytes();
+        }
+    }
+
+    private void followMessages(ByteBuf frame) {
         int at = frame.readerIndex();
         int end = frame.writerIndex();
         while (at < end) {
@@ -56,23 +67,20 @@ final class GrpcRequest {
                 prefixBytes = 0;
                 bufferedBytes = 0;
                 // From its first message on, an open stream is bounded by its service.
-                headBytes = streaming ? 0 : headBytes;
+                headBytes = 0;
             }
-        }
-        if (isInMessage()) {
-            bufferedBytes += FRAME_BYTES + frame.readableBytes();
         }
     }
 
-    /// Returns whether the last frame ended inside a message.
-    boolean isInMessage() {
-        return prefixBytes > 0;
+    /// Returns whether grpc-java keeps the last frame.
+    boolean keepsFrames() {
+        return !streaming || prefixBytes > 0;
     }
 
     /// Returns whether the deadline has to be set. A stream has none, since its messages also wait
     /// while its service does not read.
     boolean needsDeadline() {
-        return !streaming && isInMessage() && !deadline.isSet();
+        return !streaming && !deadline.isSet();
     }
 
     Deadline deadline() {

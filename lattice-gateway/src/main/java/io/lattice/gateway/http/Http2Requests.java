@@ -228,7 +228,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
                             port.limits().body(),
                             () -> refuse(ctx, streamId, TOO_SLOW));
         }
-        if (!call.isInMessage()) {
+        if (!call.keepsFrames()) {
             return super.onDataRead(ctx, streamId, data, padding, false);
         }
         // gRPC keeps the frame, and a small one must not keep the buffer that it was read into.
@@ -282,6 +282,12 @@ final class Http2Requests extends Http2FrameListenerDecorator {
                     http2.encoder()
                             .writeHeaders(ctx, streamId, trailers, 0, true, ctx.newPromise());
             error = Http2Error.NO_ERROR;
+        }
+        try {
+            // gRPC ends a call when its client resets it, and does not notice our own reset.
+            super.onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());
+        } catch (Http2Exception e) {
+            http2.onError(ctx, false, e);
         }
         PromptResets.reset(http2, ctx, streamId, error);
         http2.flush(ctx);

@@ -364,6 +364,7 @@ final class HttpConnection extends TakenConnection {
         }
         // Nothing may come before the answer.
         dropAhead();
+        ctx().pipeline().remove(FirstBytes.class);
         WebSocketStream.install(ctx(), port(), attributes(), request);
     }
 

@@ -103,6 +103,22 @@ final class RequestBoundsTest {
             assertSmallCallsAreServed(fixture);
             first.cancel();
             awaitNothingHeld(fixture);
+            Awaitility.await().until(() -> fixture.node.openWatches.get() == 0);
+        }
+    }
+
+    @Test
+    void aCompleteMessageCountsUntilItsStreamEnds() throws Exception {
+        byte[] whole = ByteBuffer.allocate(5 + PART_BYTES).put((byte) 0).putInt(PART_BYTES).array();
+        try (PortFixture fixture = PortFixture.plain(LIMITS);
+                Http2Client client = new Http2Client(fixture.port.port())) {
+            Http2Client.Stream call = client.open(grpc("/etcdserverpb.KV/Put"), false);
+
+            call.send(whole, false);
+
+            awaitHeld(fixture, PART_BYTES);
+            call.send(new byte[0], true);
+            awaitNothingHeld(fixture);
         }
     }
 
