@@ -154,7 +154,7 @@ func neverFinishRequest(ctx context.Context, n node) error {
 	return stream.RecvMsg(&pb.RangeResponse{})
 }
 
-// leaveUnread returns when the response begins.
+// leaveUnread returns when the response begins. One that the server drops after its headers counts as accepted.
 func leaveUnread(ctx context.Context, n node, method string, request any) error {
 	stream, err := open(ctx, n, method)
 	if err != nil {

@@ -261,7 +261,11 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                 call.getAttributes().get(CONNECTION), "a call of a connection that was not let in");
     }
 
-    private static Status denied(@Nullable String name) {
+    private Status denied(@Nullable String name) {
+        if (name == null && !administration.defaultTenantOpen()) {
+            return Status.PERMISSION_DENIED.withDescription(
+                    "lattice: this client must have a certificate that a tenant lists (tenants.default_tenant_open is false), and name one in the metadata lattice-tenant if several do");
+        }
         return Status.PERMISSION_DENIED.withDescription(
                 name == null
                         ? "lattice: this client must name a tenant that it may use in the metadata"

@@ -77,7 +77,8 @@ final class AdministratorsTest {
                         .hasMessageContaining("allowed a certificate in admin.identities");
             }
             Channel unlisted = connect("unlisted");
-            assertThatThrownBy(() -> range(unlisted)).hasMessageStartingWith("PERMISSION_DENIED");
+            assertThatThrownBy(() -> range(unlisted))
+                    .hasMessageContainingAll("PERMISSION_DENIED", "tenants.default_tenant_open");
         } finally {
             channels.forEach(ManagedChannel::shutdownNow);
             node.stop();
