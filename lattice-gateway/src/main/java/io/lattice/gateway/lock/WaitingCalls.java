@@ -93,7 +93,6 @@ public final class WaitingCalls {
 
     /// Begins a call; within the service's method.
     <T> void begin(StreamObserver<T> observer, Steps<T> steps) {
-
         ServerCallStreamObserver<T> call = (ServerCallStreamObserver<T>) observer;
         Client<T> client =
                 new Client<>(

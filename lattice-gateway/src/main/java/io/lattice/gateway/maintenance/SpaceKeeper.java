@@ -12,6 +12,7 @@ import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.OnDemandThread;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
@@ -232,7 +233,10 @@ public final class SpaceKeeper implements AutoCloseable {
             return false;
         }
         flushedNanos = now;
-        store.flush();
+        // The view keeps a snapshot from the leader from closing the store meanwhile.
+        try (ReadView _ = store.view()) {
+            store.flush();
+        }
         return store.keyspaceBytes(keyspace, false) > quota;
     }
 

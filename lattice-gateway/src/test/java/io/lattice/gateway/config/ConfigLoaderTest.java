@@ -34,6 +34,15 @@ class ConfigLoaderTest extends ConfigFixture {
     }
 
     @Test
+    void theStoreHasAThreadForEachProcessorUnlessConfigured() throws Exception {
+        int processors = Runtime.getRuntime().availableProcessors();
+
+        assertThat(load(MINIMAL).limits().storeThreads()).isEqualTo(Math.clamp(processors, 2, 16));
+        assertThat(load("limits.store_threads = 24\n" + MINIMAL).limits().storeThreads())
+                .isEqualTo(24);
+    }
+
+    @Test
     void nodeWithoutPeersIsAClusterOfItsOwnOnTheLoopbackInterface() throws Exception {
         LatticeConfig config = load(MINIMAL);
 

@@ -141,6 +141,21 @@ class WatchHubTest extends WatchHubFixture {
         assertThat(begins(stream, 90)).isEqualTo(6);
     }
 
+    @Test
+    void aQueueThatNobodyReadsDoesNotKeepOldEventsAlive() {
+        Stream stream = new Stream();
+        stream.subscriber.watch(spec("k", "", 0));
+        apply(command(put("k", "v".repeat(100_000))));
+        assertThat(stream.subscriber.largeQueueBytes()).isGreaterThan(100_000);
+
+        for (long bytes = 0; bytes < 3 * RECENT_BYTES; bytes += 100_000) {
+            apply(command(put("other", "v".repeat(100_000))));
+        }
+
+        assertThat(stream.subscriber.largeQueueBytes()).isZero();
+        assertThat(stream.subscriber.isBehind()).isTrue();
+    }
+
     /// The last revision that a watcher isn't told of, and that it is told of all others.
     private long begins(Stream stream, long index) {
         Watcher watcher = stream.subscriber.watch(spec("k", "", 0), index);
