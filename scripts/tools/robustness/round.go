@@ -152,7 +152,7 @@ func (r *round) load(ctx context.Context) error {
 }
 
 // disturb plays the faults and the membership change, and waits until the cluster takes writes again.
-// Stalls and abuses go on until then. It returns the time when the faults ended.
+// Stalls and abuses go on until then. It returns the time when the faults and the change had ended.
 func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 	began := time.Now()
 	ctx, cancel := context.WithCancel(ctx)
@@ -185,19 +185,26 @@ func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 	if len(r.abuses) > 0 {
 		earliest = later(healed, began.Add(abuseMin))
 	}
-	return healed, r.awaitWrites(ctx, change, earliest)
+	if err := r.awaitWrites(ctx, change, earliest); err != nil {
+		return healed, err
+	}
+	return later(healed, change.endedAt), nil
 }
 
-// task is a goroutine. Its error may be read once ended is closed.
+// task is a goroutine. Its other fields may be read once ended is closed.
 type task struct {
-	ended chan struct{}
-	err   error
+	ended   chan struct{}
+	endedAt time.Time
+	err     error
 }
 
 func (r *round) startChange(ctx context.Context) *task {
 	t := &task{ended: make(chan struct{})}
 	go func() {
-		defer close(t.ended)
+		defer func() {
+			t.endedAt = time.Now()
+			close(t.ended)
+		}()
 		if r.change != nil {
 			limit := cluster.Patience + r.conditions.transferTime()
 			ctx, cancel := context.WithTimeout(ctx, limit)

@@ -52,7 +52,7 @@ func parse(arguments []string) (settings, error) {
 	flags.StringVar(&s.controlPlane, "control-plane", ".tools/etcd", "the etcd that keeps the manifest of clusters with groups")
 	flags.IntVar(&s.rounds, "rounds", 10, "how many rounds")
 	flags.DurationVar(&s.within, "within", 0, "begin no further round after this time")
-	flags.DurationVar(&s.patience, "patience", cluster.Patience, "how long to wait for a cluster that makes no progress")
+	flags.DurationVar(&s.patience, "patience", cluster.Patience, "how long a membership change or any other wait may take")
 	flags.Uint64Var(&s.seed, "seed", 1+rand.Uint64N(1_000_000), "seed of the first round; at random if left out")
 	flags.IntVar(&s.nodes, "nodes", 0, "nodes in a cluster at its start: 1, 2, 3 or 5; by the seed if left out")
 	flags.StringVar(&s.dir, "dir", ".cluster/robustness", "where the nodes' files are, and what is kept of rounds that fail")

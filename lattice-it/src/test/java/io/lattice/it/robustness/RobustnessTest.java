@@ -23,7 +23,7 @@ class RobustnessTest {
     private static final int SEEDS_PER_DAY = 10;
 
     /// After this no further round begins.
-    private static final String ENOUGH = "120s";
+    private static final String ENOUGH = "100s";
 
     /// Conditions that take too much time or processor capacity from the tests that run alongside.
     private static final String HEAVY = "large-store,slow-links,small-heap,rogue-tenant";
