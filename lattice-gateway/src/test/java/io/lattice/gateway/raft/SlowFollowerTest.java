@@ -9,6 +9,7 @@ import io.lattice.gateway.raft.peer.DelayedLink;
 import io.lattice.gateway.raft.ratis.Follower;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -173,6 +174,17 @@ class SlowFollowerTest {
                 .orElseThrow();
     }
 
+    /// The closed segments of a node's log whose entries are on the heap.
+    private static long cachedSegments(TestNode node) throws ReflectiveOperationException {
+        Object found = node.node().view().division().getRaftLog();
+        for (String getter : List.of("getRaftLogCache", "getCachedSegmentNum")) {
+            Method method = found.getClass().getDeclaredMethod(getter);
+            method.setAccessible(true);
+            found = method.invoke(found);
+        }
+        return (Long) found;
+    }
+
     @Test
     void aStalledFollowerTakesLittleOfTheLeadersMemoryAndCatchesUpFromTheLogsFiles()
             throws Exception {
@@ -184,8 +196,10 @@ class SlowFollowerTest {
         Follower stalled = slowAsTheLeaderSeesIt();
         assertThat((stalled.nextIndex() - stalled.matchIndex() - 1) * VALUE_BYTES)
                 .isLessThan(3 << 20);
+        await().atMost(LIMIT).until(() -> cachedSegments(leader) <= 2);
         link.resume();
         awaitCaughtUp();
+        await().atMost(LIMIT).until(() -> cachedSegments(leader) <= 2);
         assertThat(nodes.get("n3").checkpointIndex()).as("it needed no snapshot").isEqualTo(-1);
         assertThat(leader.node().view().term()).isEqualTo(term);
     }

@@ -31,7 +31,7 @@ public record LogBounds(long checkpointEntries, long retainedEntries) {
     static final long RETAINED_BYTES_MAX = 512L << 20;
     static final long HELD_BYTES_MIN = 1L << 30;
 
-    /// Ratis keeps a record of each entry on the heap, which must remain a small part of it.
+    /// Ratis keeps a record of each entry on the heap, and these must leave most of it free.
     static final long HEAP_BYTES_PER_HELD_ENTRY = 512;
 
     private static final Pattern SEGMENT = Pattern.compile("log_(?:(\\d+)-(\\d+)|inprogress_\\d+)");
