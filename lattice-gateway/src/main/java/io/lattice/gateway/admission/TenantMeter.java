@@ -119,7 +119,7 @@ public final class TenantMeter {
     }
 
     /// Counts bytes that need no leave.
-    void used(int size) {
+    public void used(int size) {
         if (bytes != null && size > 0) {
             var _ = bytes.consumeIgnoringRateLimits(size);
         }

@@ -2,6 +2,7 @@ package io.lattice.gateway.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -10,6 +11,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.json.CallHeaders;
 import io.lattice.gateway.json.JsonMethod;
@@ -24,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +64,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     private ServerCall.@Nullable Listener<Q> listener;
     private final JsonValues values = new JsonValues();
     private final RequestMemory.Claim memory;
+    private final @Nullable String namedTenant;
 
     /// Read, and not told yet.
     private @Nullable Q next;
@@ -112,6 +116,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                         .set(StreamControl.OF_CALL, Control::new)
                         .set(CallHeaders.JSON, true)
                         .build();
+        this.namedTenant = namedTenant;
         this.memory = RequestMemory.claim(attributes, namedTenant);
     }
 
@@ -228,11 +233,29 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         try {
             next = (Q) method.parse(served, value, limits().jsonChars());
             nextBytes = value.size();
+            meterExcess(
+                    nextBytes
+                            - (next instanceof MessageLite parsed
+                                    ? 2L * parsed.getSerializedSize()
+                                    : 0));
             return true;
         } catch (InvalidProtocolBufferException e) {
+            meterExcess(value.size());
             Status status = JsonStatus.unparsable(e);
             refuse(JsonStatus.http(status.getCode()), status);
             return false;
+        }
+    }
+
+    /// Counts JSON that did not become part of a message, such as unknown fields, against the
+    /// tenant's rate of bytes. The message itself is counted as one of gRPC is.
+    private void meterExcess(long bytes) {
+        Function<@Nullable String, @Nullable Tenant> tenants =
+                attributes.get(TenantAdmission.TENANT_OF);
+        Tenant tenant =
+                bytes > UNCLAIMED_BYTES_MAX && tenants != null ? tenants.apply(namedTenant) : null;
+        if (tenant != null) {
+            tenant.meter().used((int) bytes);
         }
     }
 
