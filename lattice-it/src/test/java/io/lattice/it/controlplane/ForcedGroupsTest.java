@@ -38,14 +38,12 @@ class ForcedGroupsTest {
         ControlPlane cp = CLUSTERS.controlPlane();
         lattice = CLUSTERS.placed(cp);
         cp.putGroup("g1", lattice, 0, 1);
-        cp.putGroup("g2", lattice, List.of(1), List.of(0));
+        cp.putGroup("g2", lattice, List.of(1, 2), List.of(0));
         cp.putTenant("default", "g1");
         cp.putTenant("acme", "g2");
-        lattice.startNode(0);
-        lattice.startNode(1);
+        lattice.startAll();
         TENANTS.forEach(tenant -> put(0, tenant, "before"));
-        lattice.kill(0);
-        lattice.kill(1);
+        lattice.killAll();
         lattice.wipe(1);
 
         Path directory = lattice.node(0).directory();
