@@ -27,6 +27,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The configuration in the Raft edge's terms.
@@ -160,14 +161,22 @@ final class RaftMapping {
     }
 
     private static PeerSchemes schemes(LatticeConfig.Cluster cluster) {
-        List<String> urls =
-                cluster.peers().stream()
-                        .filter(peer -> !peer.scheme().isEmpty())
-                        .map(peer -> peer.scheme() + "://" + peer.raftAddress())
-                        .toList();
-        return cluster.dialsByUrl()
-                ? PeerSchemes.byUrl(urls, !cluster.plainPort())
-                : PeerSchemes.alwaysTls();
+        PeerSchemes schemes =
+                cluster.dialsByUrl()
+                        ? PeerSchemes.byUrl(!cluster.plainPort())
+                        : PeerSchemes.alwaysTls();
+        schemes.learn(
+                urls(cluster.peers().stream()),
+                urls(
+                        cluster.peers().stream()
+                                .filter(peer -> peer.nodeId().equals(cluster.nodeId()))));
+        return schemes;
+    }
+
+    private static List<String> urls(Stream<LatticeConfig.Peer> peers) {
+        return peers.filter(peer -> !peer.scheme().isEmpty())
+                .map(peer -> peer.scheme() + "://" + peer.raftAddress())
+                .toList();
     }
 
     static CorruptionCheck.Settings corruptionCheck(LatticeConfig config) {

@@ -263,9 +263,14 @@ public final class GroupHandle {
     /// Has the members dialled as their agreed peer URLs say.
     void learnPeerUrls() {
         if (schemes != null && schemes.followsUrls()) {
-            for (ClusterMember member : agreedMembers().all()) {
-                schemes.learn(member.getPeerUrlsList());
-            }
+            AgreedMembers members = agreedMembers();
+            schemes.learn(
+                    members.all().stream()
+                            .flatMap(member -> member.getPeerUrlsList().stream())
+                            .toList(),
+                    members.ofNode(Member.nodeOf(view.raftId()))
+                            .<List<String>>map(ClusterMember::getPeerUrlsList)
+                            .orElse(List.of()));
         }
     }
 

@@ -87,6 +87,11 @@ final class PeerRequestHandler implements PeerServer.Handler {
 
     @Override
     public void join(JoinRequest request, Consumer<JoinReply> callback) {
+        long publicId = formed.get().getPublicId();
+        admit(request, reply -> callback.accept(reply.toBuilder().setPublicId(publicId).build()));
+    }
+
+    private void admit(JoinRequest request, Consumer<JoinReply> callback) {
         AgreedMembers agreed = node.agreedMembers();
         if (agreed.isEmpty()) {
             membership.join(request, group.get(), callback);

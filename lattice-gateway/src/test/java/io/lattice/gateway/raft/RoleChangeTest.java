@@ -136,7 +136,7 @@ class RoleChangeTest {
     }
 
     @Test
-    void aVoterThatAloneKnowsOfItsDemotionHelpsToElectTheNextLeader() throws Exception {
+    void aDemotionThatIsNotCommittedLeavesTheOthersAbleToElect() throws Exception {
         configure(addresses, List.of());
         nodes.start(addresses);
         for (TestNode node : nodes.all()) {
@@ -151,8 +151,11 @@ class RoleChangeTest {
         List<TestNode> unaware = others.subList(1, 3);
         // These two take no more entries, and the leader has not noticed yet.
         unaware.forEach(node -> node.member().beginStop());
+        var _ = leader.putAsync("pending", "x");
+        await().atMost(LIMIT).until(() -> demoted.node().view().lastIndex() > end);
         appendRoleChange(leader, demoted.node().view().raftId(), true);
-        await().atMost(LIMIT).until(() -> demoted.node().view().isListener());
+        await().atMost(LIMIT).until(() -> !leader.leads());
+        assertThat(demoted.node().view().isVoter()).isTrue();
         nodes.stop(leader);
         for (TestNode node : unaware) {
             nodes.stop(node);

@@ -4,6 +4,7 @@ import io.lattice.proto.command.CommandBatch;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.storage.Family;
+import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -35,11 +36,19 @@ public final class OfflineState {
     public static LogPosition copyWhole(
             Path directory, StoreOptions options, LogReader log, Path target) throws IOException {
         LogPosition end;
+        Path replayed = target.resolveSibling(target.getFileName() + ".replayed");
         try (StateStore store = openNewest(new CheckpointStorage(directory), options)) {
+            store.checkpoint(replayed);
+        }
+        // In the copy: the original must stay fit for the former cluster, which may overwrite what
+        // is not
+        // committed.
+        try (StateStore store = StateStore.open(replayed, options)) {
             log.read(entry -> apply(store, entry));
             end = store.applied();
             store.checkpoint(target);
         }
+        FileTrees.delete(replayed);
         try (RocksStore copy = RocksStore.open(target, options)) {
             WriteBuffer buffer = copy.newBuffer();
             buffer.put(Family.META, KeyCodec.appliedPosition(), new byte[2 * Long.BYTES]);

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 /// Where Ratis keeps a group's log. Used before Ratis opens it.
 public final class RaftFolders {
     private static final String PROMISES = "raft-meta";
+    private static final String CONFIGURATION = "raft-meta.conf";
     private static final String FIRST_SEGMENT = "log_inprogress_0";
 
     private final Path wal;
@@ -28,6 +29,11 @@ public final class RaftFolders {
     /// Whether there is a log, empty or not: this node may have voted.
     public boolean hasLog() {
         return Files.exists(log().resolve(PROMISES));
+    }
+
+    /// Returns whether Ratis has stored a configuration beside the log.
+    public boolean hasConfiguration() {
+        return Files.exists(log().resolve(CONFIGURATION));
     }
 
     /// Moves the log to the folder `log` in a directory, which is made if need be, and leaves an empty one with the same term and vote. A crash meanwhile leaves one or the

@@ -156,7 +156,8 @@ public final class Formation {
                             || majority.isOver(
                                     wanted, settings.nodeId(), replies.keySet(), silent))) {
                 List<String> founders = identities(wanted, replies);
-                return new Entry(founders, PublicIds.ofNewLog(founders, replies.values()));
+                return new Entry(
+                        founders, PublicIds.ofNewLog(wanted.id(), founders, replies.values()));
             }
             if (!isWanted) {
                 report(

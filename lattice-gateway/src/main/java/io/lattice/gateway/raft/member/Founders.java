@@ -101,7 +101,8 @@ public final class Founders implements AutoCloseable {
     void noteAlone(List<UUID> ids, String raftId) throws IOException {
         Map<UUID, Group> founded = new TreeMap<>();
         for (UUID id : ids) {
-            founded.put(id, new Group(List.of(raftId), 0, false, Progress.SETTLED));
+            long publicId = PublicIds.ofNewLog(id, List.of(raftId), List.of());
+            founded.put(id, new Group(List.of(raftId), publicId, false, Progress.SETTLED));
         }
         store(founded);
     }
@@ -143,11 +144,17 @@ public final class Founders implements AutoCloseable {
         return group(group).progress() == Progress.EMPTIED;
     }
 
+    /// Records the id of the log that this node joins. The group may have been forced since it left.
+    void notePublicId(UUID group, long publicId) throws IOException {
+        Group known = group(group);
+        if (publicId != PublicIds.BY_NAME && publicId != known.publicId()) {
+            store(group, new Group(known.founders(), publicId, known.logMade(), known.progress()));
+        }
+    }
+
     /// Records that the log reaches the entry that has added this node.
     void noteRefilled(UUID group) throws IOException {
-        if (isEmptied(group)) {
-            store(group, group(group).with(Progress.FETCHING));
-        }
+        store(group, group(group).with(Progress.FETCHING));
     }
 
     /// Records that this node has its final role.

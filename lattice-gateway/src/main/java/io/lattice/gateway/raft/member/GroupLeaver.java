@@ -52,7 +52,10 @@ public record GroupLeaver(
     ///
     /// @param publicId of the group that the node is to join
     public void giveUp(GroupSettings group, long publicId) throws IOException {
-        boolean fetched = identity.founders().isFetching(group.id());
+        // An emptied identity still has its whole copy if it crashed while it put that aside.
+        boolean fetched =
+                identity.founders().isFetching(group.id())
+                        && !identity.founders().isEmptied(group.id());
         List<Path> had = putAside(group, publicId);
         if (fetched) {
             for (Path path : had) {

@@ -121,9 +121,15 @@ public final class GroupOpener {
         }
         // A founder's log may not hold its members yet, if the process died before the first
         // election.
-        List<String> founders = known.of(entered.id());
+        // Later Ratis must not fall back to the founders: a sole founder would elect itself.
+        boolean hasMembers =
+                new RaftFolders(settings.walDirectory(), entered.id()).hasConfiguration();
+        List<String> founders = hasMembers ? List.of() : known.of(entered.id());
         given = true;
         calls.addGroup(ConfiguredPeers.of(group.get()).group(groupId, founders), !hasLog);
+        if (known.isEmptied(entered.id())) {
+            calls.suspendCandidacy(true);
+        }
     }
 
     private String missingLog(GroupSettings entered) throws IOException {
@@ -202,7 +208,7 @@ public final class GroupOpener {
         long known = KnownIndex.read(new RaftFolders(settings.walDirectory(), left.id()).log());
         long stored = gone.stored();
         long publicId = identity.founders().publicId(left.id());
-        if (known > 0 && gone.publicId() != PublicIds.BY_NAME && gone.publicId() != publicId) {
+        if (known > 0 && PublicIds.differ(publicId, gone.publicId())) {
             return Optional.of("it has another cluster id, %x".formatted(gone.publicId()));
         }
         return stored > 0 && stored < known
@@ -216,7 +222,8 @@ public final class GroupOpener {
         List<String> alone = List.of(self());
         // It may be alone by what was noted only: others are told that the group exists, and join.
         if (isAlone() || identity.founders().of(group.get().id()).equals(alone)) {
-            return new Formation.Entry(alone, PublicIds.ofNewLog(alone, List.of()));
+            return new Formation.Entry(
+                    alone, PublicIds.ofNewLog(group.get().id(), alone, List.of()));
         }
         try (PeerClients configured = configuredClients()) {
             return formation(configured).entry();
@@ -259,6 +266,7 @@ public final class GroupOpener {
                             group,
                             new GroupSender(groupId, configured),
                             view,
+                            calls,
                             identity.founders(),
                             electionTimeoutMax,
                             stopping)

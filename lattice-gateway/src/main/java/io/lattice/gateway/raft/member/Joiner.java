@@ -3,6 +3,7 @@ package io.lattice.gateway.raft.member;
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.peer.PeerSender;
 import io.lattice.gateway.raft.ratis.RaftView;
+import io.lattice.gateway.raft.ratis.RatisCalls;
 import io.lattice.proto.peer.JoinReply;
 import io.lattice.proto.peer.JoinRequest;
 import io.lattice.proto.peer.PeerReply;
@@ -31,6 +32,7 @@ record Joiner(
         Supplier<GroupSettings> group,
         PeerSender peers,
         RaftView view,
+        RatisCalls calls,
         Founders records,
         Duration electionTimeoutMax,
         BooleanSupplier stopping) {
@@ -55,7 +57,11 @@ record Joiner(
             List<String> obstacles = new ArrayList<>();
             JoinReply accepted = askAll(wanted, obstacles).orElse(null);
             if (accepted != null && isConfirmedByLog(accepted)) {
-                records.noteRefilled(id);
+                records.notePublicId(id, accepted.getPublicId());
+                if (records.isEmptied(id)) {
+                    records.noteRefilled(id);
+                    calls.suspendCandidacy(false);
+                }
                 if (!accepted.getPending()) {
                     return;
                 }

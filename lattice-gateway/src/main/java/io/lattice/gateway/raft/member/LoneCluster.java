@@ -112,12 +112,23 @@ public record LoneCluster(
     private Map<GroupSettings, Map<String, ProbeReply>> runningMembers(String self)
             throws InterruptedException {
         Map<GroupSettings, Map<String, ProbeReply>> running = new HashMap<>();
-        try (PeerClients clients =
-                new PeerClients(self, address -> address, tls, electionTimeoutMax)) {
+        // Both ways: the peer URLs that count are in the store, which is not open.
+        try (PeerClients plain =
+                        new PeerClients(self, address -> address, null, electionTimeoutMax);
+                PeerClients secured =
+                        new PeerClients(
+                                self,
+                                address -> address,
+                                tls == null ? null : tls.withAllPeers(),
+                                electionTimeoutMax)) {
+            List<PeerClients> ways = tls == null ? List.of(plain) : List.of(secured, plain);
             for (int round = 0; round < PROBES; round++) {
                 for (GroupSettings group : groups) {
-                    running.computeIfAbsent(group, _ -> new TreeMap<>())
-                            .putAll(formation(group, self, clients).othersWithLog());
+                    Map<String, ProbeReply> found =
+                            running.computeIfAbsent(group, _ -> new TreeMap<>());
+                    for (PeerClients way : ways) {
+                        found.putAll(formation(group, self, way).othersWithLog());
+                    }
                 }
                 if (groups.stream().allMatch(group -> group.members().size() == 1)) {
                     break;
@@ -146,11 +157,14 @@ public record LoneCluster(
         folders.discardHalfMade(former.founders().isLogMade(group.id()));
         var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store(group)));
         RestoredState state = group.restoredState(settings);
-        if (state.isWaiting() && former.founders().isFetching(group.id())) {
-            LOG.warn("a new cluster begins with the restored state of group {}", group.name());
+        // Either the node was joining with a restored state, or an interrupted attempt has copied
+        // the
+        // state and put the log aside.
+        if (state.isWaiting() && (former.founders().isFetching(group.id()) || !folders.hasLog())) {
+            LOG.warn("a new cluster begins with the waiting state of group {}", group.name());
             return;
         }
-        // What is waiting now is a copy of the store, made by an attempt that was interrupted.
+        // The node may have run since an interrupted attempt made a copy.
         state.discard();
         LogPosition end =
                 state.make(
@@ -171,8 +185,8 @@ public record LoneCluster(
                         : "");
     }
 
-    /// Moves the log first. The state holds all of it by then, so another attempt finds everything in
-    /// what is left.
+    /// Moves the log first, so that the node cannot start as a member of the former cluster with a log and
+    /// no store.
     private void putAside(GroupSettings group) throws IOException {
         Path stamp = GroupLeaver.stamp(group);
         Path log = settings.walDirectory().resolve(stamp);

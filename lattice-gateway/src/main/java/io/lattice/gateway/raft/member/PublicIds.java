@@ -10,7 +10,7 @@ import java.util.UUID;
 ///
 /// Clients such as Patroni trust that the term never goes back under one cluster id. Every log starts at
 /// the first term, so every log gets an id of its own: after a restore and after `--force-new-cluster`
-/// too. The id follows from the founders' identities, which are random, so the founders need not agree on
+/// too. The id follows from the group and its founders' identities, which are random, so the founders need not agree on
 /// anything else. A node that joins copies it.
 final class PublicIds {
     /// Stands for the id that version 0.2.0 derives from the cluster's name.
@@ -22,13 +22,19 @@ final class PublicIds {
     ///
     /// @param others what the other founders have said of themselves. If one of them would show its
     ///     clients the id by name, all do
-    static long ofNewLog(List<String> founders, Collection<ProbeReply> others) {
+    static long ofNewLog(UUID group, List<String> founders, Collection<ProbeReply> others) {
         if (others.stream().anyMatch(other -> other.getMembershipVersion() == 0)) {
             return BY_NAME;
         }
-        byte[] names = String.join(",", founders).getBytes(StandardCharsets.UTF_8);
+        byte[] names = (group + "," + String.join(",", founders)).getBytes(StandardCharsets.UTF_8);
         // The bits of the UUID's version keep this from being 0.
         return UUID.nameUUIDFromBytes(names).getMostSignificantBits();
+    }
+
+    /// Returns whether two ids prove that their logs are different. A node that has run version 0.2.0 may
+    /// not know its log's id.
+    static boolean differ(long one, long other) {
+        return one != BY_NAME && other != BY_NAME && one != other;
     }
 
     /// Returns the id of a log that other nodes have.

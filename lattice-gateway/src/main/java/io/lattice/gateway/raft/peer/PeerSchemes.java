@@ -15,13 +15,13 @@ public final class PeerSchemes {
     private static final String SCHEME_END = "://";
 
     private final boolean byUrl;
-    private final boolean otherwise;
+    private final boolean ownPortUsesTls;
     private final Map<String, Boolean> tlsByAddress = new ConcurrentHashMap<>();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
-    private PeerSchemes(boolean byUrl, boolean otherwise) {
+    private PeerSchemes(boolean byUrl, boolean ownPortUsesTls) {
         this.byUrl = byUrl;
-        this.otherwise = otherwise;
+        this.ownPortUsesTls = ownPortUsesTls;
     }
 
     /// Returns schemes that dial every address with TLS, whatever the peer URLs say.
@@ -31,12 +31,9 @@ public final class PeerSchemes {
 
     /// Returns schemes that follow the members' peer URLs.
     ///
-    /// @param urls the peer URLs that count until the cluster has agreed on others
-    /// @param otherwise whether an address without a known URL is dialled with TLS
-    public static PeerSchemes byUrl(Collection<String> urls, boolean otherwise) {
-        PeerSchemes schemes = new PeerSchemes(true, otherwise);
-        schemes.learn(urls);
-        return schemes;
+    /// @param ownPortUsesTls also says how an address without a known URL is dialled
+    public static PeerSchemes byUrl(boolean ownPortUsesTls) {
+        return new PeerSchemes(true, ownPortUsesTls);
     }
 
     /// Returns whether peer URLs have any effect.
@@ -46,12 +43,19 @@ public final class PeerSchemes {
 
     /// Returns whether an address, "host:port", is dialled with TLS.
     public boolean usesTls(String address) {
-        return tlsByAddress.getOrDefault(address.toLowerCase(Locale.ROOT), otherwise);
+        return tlsByAddress.getOrDefault(address.toLowerCase(Locale.ROOT), ownPortUsesTls);
     }
 
-    /// Goes by these peer URLs from now on.
-    public void learn(Collection<String> urls) {
-        if (!byUrl) {
+    /// Goes by these peer URLs from now on, unless they are outdated. They are if they say that this node
+    /// has no TLS although it does: version 0.2.0 let a cluster move to TLS without updating its URLs.
+    ///
+    /// @param own the URLs of this node, which are among `urls`
+    public void learn(Collection<String> urls, Collection<String> own) {
+        boolean outdated =
+                ownPortUsesTls
+                        && !own.isEmpty()
+                        && own.stream().noneMatch(url -> url.startsWith(HTTPS));
+        if (!byUrl || outdated) {
             return;
         }
         for (String url : urls) {

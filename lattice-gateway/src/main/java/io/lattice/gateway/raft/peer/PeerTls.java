@@ -22,6 +22,12 @@ public record PeerTls(
         boolean serversOnly,
         @Nullable Supplier<SslContext> port,
         PeerSchemes schemes) {
+    /// Returns the same certificates for dialling every address with TLS.
+    public PeerTls withAllPeers() {
+        return new PeerTls(
+                outgoing, keyManager, trustManager, serversOnly, port, PeerSchemes.alwaysTls());
+    }
+
     /// Returns the context for dialling an address, or null if that is dialled in plain text.
     public @Nullable SslContext towards(String address) {
         return schemes.usesTls(address) ? outgoing : null;

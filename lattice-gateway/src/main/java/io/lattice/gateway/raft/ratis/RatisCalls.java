@@ -149,6 +149,11 @@ public final class RatisCalls implements LocalDivision {
         MemberRoles.follow(division());
     }
 
+    /// Keeps this member from standing for election, or lets it stand again.
+    public void suspendCandidacy(boolean suspended) throws IOException {
+        MemberRoles.suspendCandidacy(division(), suspended);
+    }
+
     /// Has Ratis take its log for committed up to an index, as the process before this one knew it to be. Else it would learn that from a
     /// leader only, and apply nothing before.
     ///

@@ -54,6 +54,22 @@ public final class MemberRoles {
         }
     }
 
+    /// Keeps a member from standing for election, or lets it stand again. A sole voter asks nobody for a
+    /// vote, so refusing vote requests is not enough.
+    public static void suspendCandidacy(RaftServer.Division division, boolean suspended)
+            throws IOException {
+        RaftServerImpl member = (RaftServerImpl) division;
+        synchronized (member) {
+            member.getRole().setLeaderElectionPause(suspended);
+            // A suspended member that times out is a candidate without an election.
+            if (member.getInfo().isCandidate()) {
+                var _ =
+                        member.changeToFollowerAndPersistMetadata(
+                                member.getInfo().getCurrentTerm(), false, REASON);
+            }
+        }
+    }
+
     /// Adds, removes or moves members as Ratis does, but does not wait for new ones to catch up.
     ///
     /// Ratis would allow no other change during that wait, and would forget the newcomer when the

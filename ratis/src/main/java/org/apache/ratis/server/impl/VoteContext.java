@@ -60,22 +60,6 @@ class VoteContext {
     /// @param candidate the result of [#recognizeCandidate]
     boolean decideVote(@Nullable RaftPeer candidate, TermIndex candidateLastEntry) {
         return candidate != null
-                && ServerState.compareLog(lastCountedEntry(), candidateLastEntry) <= 0;
-    }
-
-    /// Returns the last entry that a candidate must have to get this member's vote.
-    ///
-    /// A voter that is being demoted may be the only survivor that has the entry that demotes it. It
-    /// cannot be elected, and its longer log would keep the others from getting its vote. No commit
-    /// has counted this member for that entry or a later one, so the vote need not protect them. If
-    /// the entry is committed, every majority has a voter that does.
-    private @Nullable TermIndex lastCountedEntry() {
-        RaftConfigurationImpl configuration = state.getRaftConf();
-        boolean counted = configuration.getPeer(member.getId()) != null;
-        TermIndex before =
-                counted || state.isConfCommitted()
-                        ? null
-                        : state.getLog().getTermIndex(configuration.getLogEntryIndex() - 1);
-        return before == null ? state.getLastEntry() : before;
+                && ServerState.compareLog(state.getLastEntry(), candidateLastEntry) <= 0;
     }
 }
