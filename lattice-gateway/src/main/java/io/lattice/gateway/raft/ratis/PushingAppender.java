@@ -22,6 +22,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.segmented.LogReader;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
@@ -320,6 +321,11 @@ final class PushingAppender extends LogAppenderBase {
             List<LogEntryProto> batch =
                     LogReader.read(getRaftLog(), first, REQUEST_ENTRIES_MAX, REQUEST_BYTES);
             unreadable = false;
+            for (int i = 0; i < batch.size(); i++) {
+                if (isWithheld(batch.get(i))) {
+                    return batch.subList(0, i);
+                }
+            }
             return batch;
         } catch (IOException e) {
             if (!unreadable && first >= getRaftLog().getStartIndex()) {
@@ -329,6 +335,15 @@ final class PushingAppender extends LogAppenderBase {
             entries.pause();
             return List.of();
         }
+    }
+
+    /// A configuration in which the follower has no vote is sent only when it is committed. Otherwise a
+    /// demoted voter could hold the longest log, unable to stand for election and refusing every other
+    /// candidate. Ratis notifies this appender of the commit.
+    private boolean isWithheld(LogEntryProto entry) {
+        return entry.hasConfigurationEntry()
+                && entry.getIndex() > getRaftLog().getLastCommittedIndex()
+                && LogProtoUtils.toRaftConfiguration(entry).getPeer(getFollowerId()) == null;
     }
 
     private void sendHeartbeatIfDue() throws IOException {

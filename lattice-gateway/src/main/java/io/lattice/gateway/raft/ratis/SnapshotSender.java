@@ -25,11 +25,13 @@ import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.server.raftlog.segmented.LogReader;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -202,7 +204,8 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
 
     /// The follower writes the configuration to its disk each time, so only the first and the last
     /// request carry it.
-    private InstallSnapshotRequestProto.Builder request(SnapshotChunkProto.Builder chunk) {
+    private InstallSnapshotRequestProto.Builder request(SnapshotChunkProto.Builder chunk)
+            throws IOException {
         RaftServer.Division server = appender.getServer();
         InstallSnapshotRequestProto.Builder request =
                 InstallSnapshotRequestProto.newBuilder()
@@ -212,11 +215,25 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
                         .setLeaderTerm(term)
                         .setSnapshotChunk(chunk);
         if (sent == 0 || chunk.getDone()) {
-            RaftConfiguration members = server.getRaftConf();
-            request.setLastRaftConfigurationLogEntryProto(
-                    LogProtoUtils.toLogEntryProto(members, null, members.getLogEntryIndex()));
+            request.setLastRaftConfigurationLogEntryProto(configuration(server));
         }
         return request;
+    }
+
+    /// Returns the configuration that goes with the snapshot. Its index is never beyond the snapshot's:
+    /// the follower would drop it at the next append, and go by an outdated one with an up-to-date log.
+    private LogEntryProto configuration(RaftServer.Division server) throws IOException {
+        RaftConfiguration members = server.getRaftConf();
+        long index = Math.min(members.getLogEntryIndex(), last.getIndex());
+        // Ratis refuses two different configurations with one index.
+        if (index < members.getLogEntryIndex() && index >= server.getRaftLog().getStartIndex()) {
+            for (LogEntryProto entry : LogReader.read(server.getRaftLog(), index, 1, 1)) {
+                if (entry.hasConfigurationEntry()) {
+                    return entry;
+                }
+            }
+        }
+        return LogProtoUtils.toLogEntryProto(members, null, index);
     }
 
     private void sendRequest(InstallSnapshotRequestProto.Builder request) throws IOException {
@@ -226,6 +243,9 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
         }
         sent++;
         call.sendMessage(request.build());
+        // Responses to chunks put heartbeats off, and the watchdog would take the follower for cut
+        // off.
+        appender.getFollower().updateLastRpcSendTime(false);
     }
 
     /// Waits until at most so many requests are in flight and the stream is writable.
