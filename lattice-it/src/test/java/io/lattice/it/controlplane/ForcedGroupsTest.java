@@ -37,7 +37,7 @@ class ForcedGroupsTest {
     void aVoterOfOneGroupAndListenerOfAnotherServesBothAndIsJoined() {
         ControlPlane cp = CLUSTERS.controlPlane();
         lattice = CLUSTERS.placed(cp);
-        cp.putGroup("g1", lattice, 0, 1);
+        cp.putGroup("g1", lattice, 0, 1, 2);
         cp.putGroup("g2", lattice, List.of(1, 2), List.of(0));
         cp.putTenant("default", "g1");
         cp.putTenant("acme", "g2");

@@ -267,12 +267,14 @@ final class CountModelTest {
                         random.nextBoolean()
                                 ? before + 1
                                 : oldest + random.nextLong(before - oldest + 1);
+                // With a limit: a response with thousands of keys is built after the entry, and
+                // AppliedAnswerTest checks that.
                 txn.addSuccess(
                         RequestOp.newBuilder()
                                 .setRequestRange(
                                         range(from, to)
                                                 .setRevision(at > before ? 0 : at)
-                                                .setLimit(random.nextInt(3))
+                                                .setLimit(1 + random.nextInt(3))
                                                 .setCountOnly(random.nextBoolean())));
                 counts.add(lives.count(from, to, at));
             }
