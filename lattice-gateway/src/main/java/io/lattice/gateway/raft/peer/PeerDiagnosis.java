@@ -28,7 +28,7 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
     private static final Logger LOG = LoggerFactory.getLogger(PeerDiagnosis.class);
 
     private static final int TIMEOUT_MS = 1_000;
-    private static final int RESPONSE_BYTES_MAX = 1_024;
+    private static final int HEAD_BYTES_MAX = 1_024;
 
     /// An etcd answers this on its peer port. A Raft port of Lattice opens with a frame of HTTP/2.
     private static final byte[] REQUEST =
@@ -122,11 +122,20 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
                     ? Speaker.RAFT_PORT
                     : Speaker.UNKNOWN;
         }
-        String rest = new String(in.readNBytes(RESPONSE_BYTES_MAX), StandardCharsets.ISO_8859_1);
-        if (rest.contains("X-Etcd-Cluster-Id")) {
+        // Only the head is read, because etcd may keep the connection open after its response.
+        StringBuilder head = new StringBuilder(start);
+        while (head.length() < HEAD_BYTES_MAX && head.indexOf("\r\n\r\n") < 0) {
+            int next = in.read();
+            if (next < 0) {
+                break;
+            }
+            head.append((char) next);
+        }
+        if (head.indexOf("X-Etcd-Cluster-Id") >= 0) {
             return Speaker.ETCD;
         }
-        return rest.contains("to an HTTPS server") ? Speaker.UNKNOWN : Speaker.HTTP;
+        // A server written in Go answers plain text on a TLS port with this status.
+        return head.indexOf(" 400 ") >= 0 ? Speaker.UNKNOWN : Speaker.HTTP;
     }
 
     private Socket connect() throws IOException {
