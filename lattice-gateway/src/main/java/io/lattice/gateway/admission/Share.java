@@ -23,9 +23,20 @@ public final class Share {
 
     /// Takes an amount if the tenant may have it. The caller has to [#release] it exactly once.
     public boolean tryTake(long amount) {
-        long after = held.addAndGet(amount) + pool.stored(keyspace);
-        if (after <= max()
-                && (after - amount < pool.reserve() || pool.borrowed() <= pool.shared())) {
+        return keepIfAllowed(amount, held.addAndGet(amount) + pool.stored(keyspace));
+    }
+
+    /// Takes an amount as [#tryTake] does.
+    ///
+    /// @return null, or the status to refuse the request with
+    public @Nullable Status takeOrRefuse(long amount) {
+        long total = held.addAndGet(amount) + pool.stored(keyspace);
+        return keepIfAllowed(amount, total) ? null : refusalOf(total);
+    }
+
+    private boolean keepIfAllowed(long amount, long total) {
+        if (total <= max()
+                && (total - amount < pool.reserve() || pool.borrowed() <= pool.shared())) {
             return true;
         }
         release(amount);
@@ -34,10 +45,11 @@ public final class Share {
 
     /// Takes an amount as [#tryTake] does.
     ///
-    /// @throws StatusRuntimeException with the [#refusal] if the tenant may not have it
+    /// @throws StatusRuntimeException with the refusal if the tenant may not have it
     public void take(long amount) {
-        if (!tryTake(amount)) {
-            throw refusal(amount).asRuntimeException();
+        Status refusal = takeOrRefuse(amount);
+        if (refusal != null) {
+            throw refusal.asRuntimeException();
         }
     }
 
@@ -68,10 +80,12 @@ public final class Share {
         return used() > pool.reserve();
     }
 
-    /// Returns the status for a refused amount. It names the limit and its key, and says nothing
+    /// Returns the status for a refused request. It names the limit and its key, and says nothing
     /// about what other tenants hold.
-    public Status refusal(long amount) {
-        long wanted = used() + amount;
+    ///
+    /// @param wanted the total on which the decision was based. A later reading of [#used] may be
+    ///     lower, and would name the wrong limit
+    public Status refusalOf(long wanted) {
         Capacity.Bound bound = own;
         String allowed =
                 bound != null && wanted > bound.value()

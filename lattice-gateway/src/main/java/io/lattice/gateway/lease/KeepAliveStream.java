@@ -1,5 +1,6 @@
 package io.lattice.gateway.lease;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Share;
@@ -77,8 +78,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             }
             unanswered++;
         }
-        if (!inFlight.tryTake(1)) {
-            fail(inFlight.refusal(1).asRuntimeException());
+        Status refusal = inFlight.takeOrRefuse(1);
+        if (refusal != null) {
+            fail(refusal.asRuntimeException());
             return;
         }
         long id = request.getID();

@@ -65,8 +65,9 @@ public final class WaitingCalls {
 
         /// @throws StatusRuntimeException if the tenant has no place left
         void take() {
-            if (!tryTake()) {
-                throw places.refusal(1).asRuntimeException();
+            if (!taken) {
+                places.take(1);
+                taken = true;
             }
         }
 

@@ -1,5 +1,6 @@
 package io.lattice.gateway.maintenance;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
@@ -24,8 +25,9 @@ final class SnapshotStreams {
     /// Answers a call, or refuses it if the tenant has no place for another snapshot.
     void begin(int keyspace, ServerCallStreamObserver<SnapshotResponse> call) {
         Share share = places.of(keyspace);
-        if (!share.tryTake(1)) {
-            call.onError(share.refusal(1).asRuntimeException());
+        Status refusal = share.takeOrRefuse(1);
+        if (refusal != null) {
+            call.onError(refusal.asRuntimeException());
             return;
         }
         SnapshotStream stream = new SnapshotStream(node, memory, keyspace, call);

@@ -124,8 +124,11 @@ public final class AnswerMemory {
             return share.used() > factor * share.max();
         }
 
-        Status refusal(long bytes) {
-            return share.refusal(bytes);
+        /// Returns the refusal of a further response if the tenant [exceeds][#exceeds] its share, or
+        /// else null.
+        @Nullable Status refusalBeyond(double factor, long bytes) {
+            long used = share.used();
+            return used > factor * share.max() ? share.refusalOf(used + bytes) : null;
         }
 
         /// The caller holds the memory's monitor.

@@ -41,8 +41,9 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     /// Starts the call, or refuses it if the tenant has no place for it.
     Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
-        if (!places.tryTake(1)) {
-            close(places.refusal(1), new Metadata());
+        Status refusal = places.takeOrRefuse(1);
+        if (refusal != null) {
+            close(refusal, new Metadata());
             return new Listener<>() {};
         }
         try {
@@ -60,8 +61,9 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         }
         int bytes = message instanceof MessageLite whole ? whole.getSerializedSize() : 0;
         if (bytes > UNCOUNTED_BYTES_MAX) {
-            if (memory.exceeds(DROP_FACTOR)) {
-                drop(bytes);
+            Status refusal = memory.refusalBeyond(DROP_FACTOR, bytes);
+            if (refusal != null) {
+                drop(refusal);
                 return;
             }
             if (bytes < KV_COUNTED_BYTES_MIN
@@ -72,8 +74,7 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         super.sendMessage(message);
     }
 
-    private void drop(int bytes) {
-        Status refusal = memory.refusal(bytes);
+    private void drop(Status refusal) {
         close(
                 refusal.withDescription(
                         refusal.getDescription()

@@ -140,13 +140,14 @@ final class WatchRequests {
             return new Waiting(known.build());
         }
         int places = 1 + request.getSerializedSize() / BYTES_PER_PLACE;
-        if (context.watchers().tryTake(places)) {
+        Status refusal = context.watchers().takeOrRefuse(places);
+        if (refusal == null) {
             Waiting admitted = new Waiting(request);
             admitted.places = places;
             return admitted;
         }
         Waiting refused = new Waiting(WatchRequest.getDefaultInstance());
-        refused.refusal = context.watchers().refusal(places);
+        refused.refusal = refusal;
         return refused;
     }
 

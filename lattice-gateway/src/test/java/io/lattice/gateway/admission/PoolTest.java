@@ -45,7 +45,7 @@ class PoolTest {
         assertThat(takeAll(pool.of(2))).isEqualTo(25);
         pool.of(1).release(10);
         assertThat(takeAll(pool.of(2))).isEqualTo(10);
-        assertThat(pool.of(2).refusal(1).getDescription())
+        assertThat(pool.of(2).takeOrRefuse(1).getDescription())
                 .endsWith(
                         "would have 36 leases; allowed its share of the node's 100 (limits.leases_max)");
     }
@@ -75,7 +75,7 @@ class PoolTest {
 
         assertThat(takeAll(pool.of(1))).isEqualTo(5);
         assertThat(takeAll(pool.of(2))).isEqualTo(7);
-        assertThat(pool.of(1).refusal(1).getDescription()).endsWith("5 (tenants.leases_max)");
+        assertThat(pool.of(1).takeOrRefuse(1).getDescription()).endsWith("5 (tenants.leases_max)");
     }
 
     @Test
