@@ -53,6 +53,11 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     public static final Attributes.Key<Function<@Nullable String, @Nullable Tenant>> TENANT_OF =
             Attributes.Key.create("lattice-tenant-of");
 
+    /// Names the tenants against whose share a connection counts. It is absent where connections have
+    /// no shares: without TLS, and on a node with one tenant.
+    public static final Attributes.Key<String> CONNECTION_OWNER =
+            Attributes.Key.create("lattice-connection-owner");
+
     private static final Attributes.Key<Connection> CONNECTION =
             Attributes.Key.create("lattice-connection");
 
@@ -103,10 +108,15 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     @Override
     public Attributes transportReady(Attributes transport) {
         Connection connection = connection(transport);
-        return transport.toBuilder()
-                .set(CONNECTION, connection)
-                .set(TENANT_OF, name -> connection.caller(tenants.get()).choose(name))
-                .build();
+        Attributes.Builder settled =
+                transport.toBuilder()
+                        .set(CONNECTION, connection)
+                        .set(TENANT_OF, name -> connection.caller(tenants.get()).choose(name));
+        Tenants now = tenants.get();
+        if (now.count() > 1 && transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
+            settled.set(CONNECTION_OWNER, connection.caller(now).describe());
+        }
+        return settled.build();
     }
 
     private Connection connection(Attributes transport) {

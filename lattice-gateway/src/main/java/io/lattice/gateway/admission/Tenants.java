@@ -157,5 +157,15 @@ public final class Tenants {
         @Nullable Tenant choose(@Nullable String name) {
             return name == null ? unnamed : permitted.get(name);
         }
+
+        /// Names the tenant of the connection, or all that it may use if its calls have to choose.
+        String describe() {
+            if (unnamed != null) {
+                return "tenant " + unnamed.name();
+            }
+            return permitted.isEmpty()
+                    ? "clients without a tenant"
+                    : "tenants " + permitted.keySet();
+        }
     }
 }

@@ -2,6 +2,8 @@ package io.lattice.gateway.connections;
 
 import io.netty.channel.Channel;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -12,12 +14,18 @@ public final class ConnectionCount {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionCount.class);
     private static final long REPORT_NANOS = Duration.ofSeconds(10).toNanos();
 
+    /// An owner may hold this many connections for each one that stays free.
+    private static final int HELD_PER_FREE = 3;
+
     private final String port;
     private final int max;
     private final String bound;
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicLong refused = new AtomicLong();
     private final AtomicLong reportedNanos = new AtomicLong(System.nanoTime() - REPORT_NANOS);
+
+    /// Guarded by this.
+    private final Map<String, Integer> byOwner = new HashMap<>();
 
     /// @param port its name in the log
     /// @param max how many may be open
@@ -34,23 +42,51 @@ public final class ConnectionCount {
     public boolean enter(Channel channel) {
         if (open.incrementAndGet() > max) {
             open.decrementAndGet();
-            refused(channel);
+            refused(channel, "%d connections are open, as many as %s allows".formatted(max, bound));
             return false;
         }
         channel.closeFuture().addListener(closed -> open.decrementAndGet());
         return true;
     }
 
-    private void refused(Channel channel) {
+    /// Counts a connection that has entered against its owner, until it is closed. An owner may hold three
+    /// quarters of what the others leave, so some connections always remain for the next one.
+    ///
+    /// @return false if the owner has too many
+    public boolean assign(Channel channel, String owner) {
+        int held;
+        boolean allowed;
+        synchronized (this) {
+            held = byOwner.getOrDefault(owner, 0);
+            allowed = held == 0 || held < (long) HELD_PER_FREE * (max - open.get());
+            if (allowed) {
+                byOwner.put(owner, held + 1);
+            }
+        }
+        if (allowed) {
+            channel.closeFuture().addListener(closed -> release(owner));
+        } else {
+            refused(
+                    channel,
+                    "%d connections are open for %s, the allowed share of the %d that %s allows"
+                            .formatted(held, owner, max, bound));
+        }
+        return allowed;
+    }
+
+    private synchronized void release(String owner) {
+        byOwner.computeIfPresent(owner, (_, held) -> held == 1 ? null : held - 1);
+    }
+
+    private void refused(Channel channel, String reason) {
         refused.incrementAndGet();
         long now = System.nanoTime();
         long before = reportedNanos.get();
         if (now - before >= REPORT_NANOS && reportedNanos.compareAndSet(before, now)) {
             LOG.warn(
-                    "{}: {} connections are open, as many as {} allows: {} more were closed at once, the last from {}",
+                    "{}: {}: {} more were closed at once, the last from {}",
                     port,
-                    max,
-                    bound,
+                    reason,
                     refused.getAndSet(0),
                     channel.remoteAddress());
         }

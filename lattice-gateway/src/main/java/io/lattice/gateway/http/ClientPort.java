@@ -10,6 +10,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
 import io.lattice.gateway.admission.RequestMemory;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.config.BrowserAccess;
 import io.lattice.gateway.connections.ConnectionCount;
 import io.lattice.gateway.security.CertificateRequired;
@@ -28,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// The client port: gRPC, the JSON gateway and the endpoints for health and version, on one address or more, with TLS or in plain
@@ -132,6 +134,16 @@ public final class ClientPort {
             return settled;
         }
 
+        /// Counts a connection against its tenant once its TLS handshake is done.
+        ///
+        /// @return false if the tenant has too many
+        boolean assign(Channel channel, SSLSession session) {
+            Attributes settled = ready(GrpcTransport.attributes(channel, session));
+            terminated(settled);
+            String owner = settled.get(TenantAdmission.CONNECTION_OWNER);
+            return owner == null || count.assign(channel, owner);
+        }
+
         void terminated(Attributes transport) {
             filters.forEach(filter -> filter.transportTerminated(transport));
         }
@@ -154,8 +166,8 @@ public final class ClientPort {
     ///
     /// @param services what is served
     /// @param interceptors before all services, the first one first; if clients need a certificate, that is checked before
-    /// @param filters of connections, whichever protocol they speak; asked twice about one that has calls of gRPC and other
-    ///     requests
+    /// @param filters of connections, whichever protocol they speak; they may be asked several times about
+    ///     one connection
     /// @param tracers is told of every call, of gRPC and of the JSON gateway
     /// @param browsers what pages may ask of what isn't gRPC
     /// @param health answers for the node

@@ -62,6 +62,10 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 close(ctx, handshake.cause());
                 return;
             }
+            if (!port.assign(ctx.channel(), tls.engine().getSession())) {
+                var _ = ctx.close();
+                return;
+            }
             handshaken = true;
             String protocol = tls.applicationProtocol();
             if (ApplicationProtocolNames.HTTP_2.equals(protocol)) {

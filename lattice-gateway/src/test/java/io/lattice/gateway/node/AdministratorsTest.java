@@ -1,6 +1,8 @@
 package io.lattice.gateway.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -8,6 +10,8 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
@@ -46,6 +50,7 @@ final class AdministratorsTest {
             identities = ["acme"]
             """;
 
+    private static final int CONNECTIONS_MAX = 20;
     private static final RangeRequest RANGE =
             RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
 
@@ -86,6 +91,35 @@ final class AdministratorsTest {
     }
 
     @Test
+    void aTenantThatOpensConnectionsWithoutEndLeavesSomeToTheOthers() throws Exception {
+        LatticeNode node = start();
+        try {
+            int open = 0;
+            while (isServed(connect("acme"))) {
+                open++;
+            }
+
+            assertThat(open).isEqualTo(CONNECTIONS_MAX * 3 / 4);
+            range(connect("listed"));
+            channels.forEach(ManagedChannel::shutdownNow);
+            await().until(() -> isServed(connect("acme")));
+        } finally {
+            channels.forEach(ManagedChannel::shutdownNow);
+            node.stop();
+        }
+    }
+
+    private static boolean isServed(Channel client) {
+        try {
+            range(client);
+            return true;
+        } catch (StatusRuntimeException e) {
+            assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            return false;
+        }
+    }
+
+    @Test
     void bothKeysNeedClientCertificates() {
         assertThatThrownBy(() -> PlainConfig.of(root, "n1", 2380, 2379, ACCESS))
                 .hasMessageContainingAll("admin.identities", "tenants.default_tenant_open");
@@ -106,6 +140,7 @@ final class AdministratorsTest {
                 tls_chain_path = "%s"
                 tls_key_path = "%s"
                 client_ca_path = "%s"
+                max_connections = %d
                 [paths]
                 data_dir = "data"
                 wal_dir = "wal"
@@ -117,7 +152,8 @@ final class AdministratorsTest {
                                 port,
                                 server.chain(),
                                 server.key(),
-                                server.ca());
+                                server.ca(),
+                                CONNECTIONS_MAX);
         return LatticeNode.start(
                 ConfigLoader.load(toml + ACCESS, "test", root, Map.of(), Map.of()));
     }
