@@ -48,7 +48,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final boolean standalone;
 
     /// @param gate what wants the newest membership has to pass it
-    /// @param peerScheme "https" or "http", as the Raft port speaks
     /// @param standalone whether clients change the members; with a control plane its manifest does
     /// @param strict whether members are changed only while enough of them answer
     /// @param timeout how long a change may take
@@ -57,14 +56,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             GroupHandle node,
             Headers headers,
             LinearizableGate gate,
-            String peerScheme,
             boolean standalone,
             boolean strict,
             Duration timeout,
             Executor looks) {
         this.headers = headers;
         this.gate = gate;
-        this.directory = new MemberDirectory(node, peerScheme);
+        this.directory = new MemberDirectory(node);
         this.health = new MemberHealth(directory, strict);
         this.changes = new MemberChanges(directory, health, timeout, looks);
         this.standalone = standalone;

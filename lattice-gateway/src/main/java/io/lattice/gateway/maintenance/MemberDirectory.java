@@ -12,9 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /// Who is in the cluster, as clients see it. If the members have agreed on that, they say it; else Raft's configuration does.
-///
-/// @param peerScheme "https" or "http", as the Raft port speaks
-record MemberDirectory(GroupHandle raft, String peerScheme) {
+record MemberDirectory(GroupHandle raft) {
     /// The members of now.
     AgreedMembers members() {
         AgreedMembers agreed = raft.agreedMembers();

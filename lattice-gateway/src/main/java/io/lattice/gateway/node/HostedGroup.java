@@ -226,7 +226,6 @@ final class HostedGroup {
                                         raft,
                                         headers,
                                         gate,
-                                        config.cluster().plainPort() ? "http" : "https",
                                         standalone,
                                         config.admin().strictReconfigCheck(),
                                         limits.timeout(),

@@ -5,9 +5,7 @@ import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.peer.PeerClients;
 import io.lattice.gateway.raft.peer.PeerTls;
 import io.lattice.gateway.raft.peer.RaftId;
-import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
-import io.lattice.proto.peer.ProbeRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,9 +66,8 @@ public final class ClusterSearch {
         long answeredNanos = 0;
         while (true) {
             for (PeerAddress node : nodes) {
-                clients.send(
+                clients.probe(
                         HostAndPort.fromParts(node.host(), node.port()).toString(),
-                        PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance()),
                         reply -> {
                             if (reply != null && reply.hasProbe()) {
                                 note(node, reply.getProbe());

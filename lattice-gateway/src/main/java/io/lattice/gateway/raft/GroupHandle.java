@@ -17,7 +17,6 @@ import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.ProbeRequest;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
 import io.lattice.proto.peer.TermRequest;
@@ -366,9 +365,8 @@ public final class GroupHandle {
     /// @return never fails
     public CompletableFuture<Boolean> isReadyToVote(String raftId, long index, long timeoutNanos) {
         CompletableFuture<Boolean> ready = new CompletableFuture<>();
-        peers.send(
+        peers.probe(
                 raftId,
-                PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance()),
                 reply ->
                         ready.complete(
                                 reply != null

@@ -5,9 +5,7 @@ import io.lattice.gateway.raft.peer.PeerSender;
 import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.gateway.raft.write.Voters;
 import io.lattice.proto.peer.LogEnd;
-import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
-import io.lattice.proto.peer.ProbeRequest;
 import java.io.IOException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -75,9 +73,8 @@ public record VoterNode(
 
     @Override
     public void askEnd(String raftId, Consumer<@Nullable LogEnd> answer) {
-        peers.send(
+        peers.probe(
                 raftId,
-                PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance()),
                 reply -> {
                     ProbeReply probe =
                             reply == null ? ProbeReply.getDefaultInstance() : reply.getProbe();

@@ -4,9 +4,7 @@ import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.peer.PeerSender;
 import io.lattice.gateway.raft.peer.RaftId;
 import io.lattice.proto.peer.PeerReply;
-import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
-import io.lattice.proto.peer.ProbeRequest;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -87,9 +85,8 @@ final class JoinRequests {
             refused.accept(problem(newcomer, null));
             return;
         }
-        members.send(
+        members.probe(
                 raftId,
-                PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance()),
                 reply -> {
                     newcomer.probing.set(false);
                     if (reply != null && reply.getProbe().getRaftId().equals(raftId)) {

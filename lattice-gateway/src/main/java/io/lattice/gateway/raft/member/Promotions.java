@@ -4,8 +4,6 @@ import io.lattice.gateway.raft.leader.Leadership;
 import io.lattice.gateway.raft.peer.PeerSender;
 import io.lattice.gateway.raft.ratis.MemberSet;
 import io.lattice.gateway.raft.ratis.RaftView;
-import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.ProbeRequest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -85,9 +83,8 @@ final class Promotions {
 
     private boolean mayVote(String raftId) {
         CompletableFuture<Boolean> mayVote = new CompletableFuture<>();
-        members.send(
+        members.probe(
                 raftId,
-                PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance()),
                 reply ->
                         mayVote.complete(
                                 reply != null

@@ -211,8 +211,7 @@ final class AppendsInTurn {
             throws IOException {
         DivisionInfo info = server.getDivision(group).getInfo();
         return info.getLifeCycleState().isRunning()
-                && (info.getCurrentTerm() < request.getLeaderTerm()
-                        || !(info.isFollower() || info.isListener()));
+                && (info.getCurrentTerm() < request.getLeaderTerm() || !info.isFollower());
     }
 
     private boolean isAppending(RaftGroupId group) {

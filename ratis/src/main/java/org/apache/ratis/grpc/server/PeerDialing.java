@@ -38,6 +38,9 @@ public final class PeerDialing {
                                 null);
         try {
             Field factory = PeerProxyMap.class.getDeclaredField("createProxy");
+            if (factory.getType() != CheckedFunction.class) {
+                throw new NoSuchFieldException(factory + " is no CheckedFunction");
+            }
             factory.setAccessible(true);
             factory.set(services.getProxies(), connect);
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
