@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -24,6 +25,7 @@ import org.slf4j.LoggerFactory;
 final class AgreedManifest implements ManifestSource {
     private static final Logger LOG = LoggerFactory.getLogger(AgreedManifest.class);
 
+    private final String nodeId;
     private final Manifest configured;
     private final MembersFile file;
     private volatile Manifest current;
@@ -33,8 +35,15 @@ final class AgreedManifest implements ManifestSource {
     /// The last log entry that is known to count in the members noted. Of the thread that looks.
     private long notedAt;
 
+    /// Whether a leader has confirmed that this node is out of the cluster. Of the same thread.
+    private boolean removed;
+
     private AgreedManifest(
-            Manifest configured, MembersFile file, Optional<MembersFile.Known> known) {
+            String nodeId,
+            Manifest configured,
+            MembersFile file,
+            Optional<MembersFile.Known> known) {
+        this.nodeId = nodeId;
         this.configured = configured;
         this.file = file;
         this.current = known.map(it -> with(configured, it.members())).orElse(configured);
@@ -51,6 +60,7 @@ final class AgreedManifest implements ManifestSource {
         String nodeId = config.cluster().nodeId();
         boolean removed =
                 known.isPresent()
+                        && !known.get().leaving()
                         && !known.get().members().hasNode(nodeId)
                         && RaftHost.nodeOf(paths.dataDir()).filter(nodeId::equals).isPresent();
         if (removed) {
@@ -59,7 +69,7 @@ final class AgreedManifest implements ManifestSource {
                             .formatted(nodeId, paths.walDir(), paths.dataDir()));
         }
         known.ifPresent(it -> warnOfLoneNode(configured, it.members()));
-        return new AgreedManifest(configured, file, known);
+        return new AgreedManifest(nodeId, configured, file, known);
     }
 
     /// Returns the manifest with which this node forces a new cluster: the members that it last knew, with
@@ -86,7 +96,7 @@ final class AgreedManifest implements ManifestSource {
     static void beginLog(Path dataDirectory, Manifest.Group members) throws IOException {
         MembersFile file = new MembersFile(dataDirectory);
         if (file.read().isPresent()) {
-            file.write(new MembersFile.Known(members, 0));
+            file.write(new MembersFile.Known(members, 0, false));
         }
     }
 
@@ -138,15 +148,24 @@ final class AgreedManifest implements ManifestSource {
         if (!group.equals(current.groups().get(StandaloneManifest.GROUP))) {
             current = with(configured, group);
             notedAt = agreement.index();
-            write(new MembersFile.Known(group, notedAt));
+            write(group);
             warnOfLoneNode(configured, group);
             follower.accept(current);
         }
     }
 
-    private void write(MembersFile.Known known) {
+    /// Records that this node's removal is complete, so that it refuses to start again.
+    void noteRemoved() {
+        if (!removed) {
+            removed = true;
+            write(Objects.requireNonNull(current.groups().get(StandaloneManifest.GROUP)));
+        }
+    }
+
+    private void write(Manifest.Group members) {
         try {
-            file.write(known);
+            file.write(
+                    new MembersFile.Known(members, notedAt, !removed && !members.hasNode(nodeId)));
         } catch (IOException e) {
             LOG.warn(
                     "the members were not noted: after a restart this node looks for former ones",

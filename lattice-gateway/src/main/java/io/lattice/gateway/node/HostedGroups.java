@@ -1,8 +1,10 @@
 package io.lattice.gateway.node;
 
+import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.raft.GroupMember;
 import io.lattice.gateway.raft.RaftHost;
+import io.lattice.gateway.raft.member.GroupSettings;
 import io.lattice.gateway.rpc.TenantRouter;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +35,8 @@ import org.slf4j.LoggerFactory;
 /// A group that a later manifest gives to other nodes only is served no more at once, and left when its leader says that this node
 /// is out of it for good; what is on disk is put aside. A group in which this node's role changes stays open and is served
 /// throughout. Leaders move the members towards the manifest's only while the manifest is fresh, because an old one
-/// might name fewer. A group that no manifest names any more stays where it is.
+/// might name fewer. A group that no manifest names any more stays where it is. A node that restarts
+/// while it leaves a group opens that group again without serving it, since it may still have a vote.
 ///
 /// Thread-safe. Opened by one thread, closed once.
 final class HostedGroups {
@@ -54,7 +58,7 @@ final class HostedGroups {
     private final Map<String, HostedGroup> groups = new ConcurrentSkipListMap<>();
 
     /// Groups that a thread is opening, with how that ends. Guarded by this.
-    private final Map<String, CompletableFuture<HostedGroup>> opening = new HashMap<>();
+    private final Map<String, CompletableFuture<Optional<HostedGroup>>> opening = new HashMap<>();
 
     /// Groups that this node serves no more, of those that are open.
     private final Set<String> leaving = ConcurrentHashMap.newKeySet();
@@ -88,16 +92,24 @@ final class HostedGroups {
     /// Opens groups all at once, since nodes that found groups wait for each other in each, and returns when the node can serve. Those that
     /// have data here come first, if there are more than there may be.
     ///
-    /// @throws IOException if one can't be opened by then; the others stay open
+    /// @throws IOException if one can't be opened by then; the others stay open. A group that this node
+    ///     is leaving fails the start only if no other is open
     void open(List<Placement> placements) throws IOException, InterruptedException {
         CompletableFuture<Void> end = new CompletableFuture<>();
         List<CompletableFuture<Void>> all = new ArrayList<>();
+        List<CompletableFuture<?>> toLeave = new ArrayList<>();
         List<Placement> ordered =
-                placements.stream().sorted(Comparator.comparing(this::isNew)).toList();
+                placements.stream()
+                        .sorted(
+                                Comparator.comparing(Placement::isLeaving)
+                                        .thenComparing(this::isNew))
+                        .toList();
         for (Placement placement : ordered) {
-            CompletableFuture<HostedGroup> opened = begin(placement);
-            if (opened != null) {
-                all.add(opened.thenCompose(HostedGroup::ready));
+            CompletableFuture<Optional<HostedGroup>> opened = begin(placement);
+            if (opened != null && placement.isLeaving()) {
+                toLeave.add(opened);
+            } else if (opened != null) {
+                all.add(opened.thenCompose(group -> group.orElseThrow().ready()));
                 var _ =
                         opened.whenComplete((_, failure) -> {
                             if (failure != null) {
@@ -115,7 +127,7 @@ final class HostedGroups {
                 end.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
                 serves = true;
             } catch (TimeoutException e) {
-                long ready = groups.values().stream().filter(HostedGroup::isReady).count();
+                long ready = served().size();
                 serves = ready > 0;
                 if (placements.size() > 1) {
                     LOG.info("ready so far: {} of {} groups", ready, placements.size());
@@ -123,6 +135,25 @@ final class HostedGroups {
             } catch (ExecutionException e) {
                 throw unwrapped(e.getCause());
             }
+        }
+        if (all.isEmpty()) {
+            awaitAny(toLeave);
+        }
+    }
+
+    /// Waits for the groups of a node that has no place, and fails unless one of them is open.
+    private void awaitAny(List<CompletableFuture<?>> toLeave)
+            throws IOException, InterruptedException {
+        try {
+            CompletableFuture.allOf(toLeave.toArray(new CompletableFuture<?>[0])).get();
+        } catch (ExecutionException e) {
+            if (groups.isEmpty()) {
+                throw unwrapped(e.getCause());
+            }
+            LOG.debug("another group is open", e);
+        }
+        if (groups.isEmpty()) {
+            throw Placement.noPlace(node.config(), node.manifests().current());
         }
     }
 
@@ -141,13 +172,15 @@ final class HostedGroups {
         };
     }
 
-    /// Begins to open a group; null if that isn't to be.
-    private synchronized @Nullable CompletableFuture<HostedGroup> begin(Placement placement) {
+    /// Begins to open a group, or returns null if it is not to be opened. The result is empty for a group
+    /// that this node turns out to have left already.
+    private synchronized @Nullable CompletableFuture<Optional<HostedGroup>> begin(
+            Placement placement) {
         String name = placement.group();
         if (closed || failed.contains(name) || groups.containsKey(name)) {
             return null;
         }
-        CompletableFuture<HostedGroup> under = opening.get(name);
+        CompletableFuture<Optional<HostedGroup>> under = opening.get(name);
         if (under != null) {
             return under;
         }
@@ -163,16 +196,18 @@ final class HostedGroups {
                     groupsMax);
             return null;
         }
-        CompletableFuture<HostedGroup> opened = new CompletableFuture<>();
+        CompletableFuture<Optional<HostedGroup>> opened = new CompletableFuture<>();
         opening.put(name, opened);
         Thread.ofPlatform()
                 .daemon()
                 .name("lattice-open-" + name)
                 .start(() -> {
                     try {
-                        GroupMember member = host.open(RaftMapping.group(node.config(), placement));
-                        opened(new HostedGroup(node, placement, member));
-                        opened.complete(groups.get(name));
+                        Optional<HostedGroup> group =
+                                openMember(placement)
+                                        .map(member -> new HostedGroup(node, placement, member));
+                        opened(placement, group);
+                        opened.complete(group);
                     } catch (IOException | InterruptedException | RuntimeException | Error e) {
                         failed(name, e);
                         opened.completeExceptionally(e);
@@ -181,14 +216,27 @@ final class HostedGroups {
         return opened;
     }
 
-    private synchronized void opened(HostedGroup group) {
-        opening.remove(group.name());
-        groups.put(group.name(), group);
-        if (!closed) {
-            // Before it is served: it may lead, and its leases have to go on.
-            group.start();
-            LOG.info("group {} is open", group.name());
-        }
+    private Optional<GroupMember> openMember(Placement placement)
+            throws IOException, InterruptedException {
+        GroupSettings settings = RaftMapping.group(node.config(), placement);
+        return placement.isLeaving()
+                ? host.openToLeave(settings)
+                : Optional.of(host.open(settings));
+    }
+
+    private synchronized void opened(Placement placement, Optional<HostedGroup> result) {
+        opening.remove(placement.group());
+        result.ifPresent(group -> {
+            if (placement.isLeaving()) {
+                beginLeaving(group, "this node has no place in it any more");
+            }
+            groups.put(group.name(), group);
+            if (!closed) {
+                // Before it is served: it may lead, and its leases have to go on.
+                group.start();
+                LOG.info("group {} is open", group.name());
+            }
+        });
         // It was opened by a manifest that may not be the newest any more.
         if (followed != null && !closed) {
             follow(followed);
@@ -264,6 +312,7 @@ final class HostedGroups {
                                     group.name(),
                                     host.leave(group.member())));
         } else {
+            agreed.noteRemoved();
             removed.complete(null);
         }
     }
@@ -378,6 +427,11 @@ final class HostedGroups {
                         "the manifest doesn't name group {} any more: it stays on this node", name);
             }
         }
+    }
+
+    /// Returns the definitions of the services, which are the same in all groups. One must be open.
+    List<ServerServiceDefinition> services() {
+        return groups.values().iterator().next().services();
     }
 
     /// Those that are open and not being left, ready or not, by name.

@@ -133,7 +133,7 @@ public final class LatticeNode {
         NodeTls peerTls = RaftMapping.tls(config.cluster(), certificates);
         this.manifests = Manifests.open(config, certificates);
         Manifest manifest = manifests.source().current();
-        List<Placement> placements = Placement.atLeastOne(config, manifest);
+        List<Placement> placements = Placement.toOpen(config, manifest);
         this.watchHistory =
                 Executors.newScheduledThreadPool(
                         WATCH_HISTORY_THREADS,
@@ -273,10 +273,17 @@ public final class LatticeNode {
             throws IOException, InterruptedException {
         try {
             LatticeNode node = new LatticeNode(named(config), answers);
-            LOG.info(
-                    "ready to serve client requests: node {} on {}",
-                    node.config.cluster().nodeId(),
-                    config.grpc().allBinds());
+            String nodeId = node.config.cluster().nodeId();
+            if (node.groups.all().isEmpty()) {
+                LOG.info(
+                        "node {} serves no clients: it keeps its vote until its removal is complete",
+                        nodeId);
+            } else {
+                LOG.info(
+                        "ready to serve client requests: node {} on {}",
+                        nodeId,
+                        config.grpc().allBinds());
+            }
             var _ = node.groups.removed().thenRun(node::stopRemoved);
             return node;
         } catch (DirectoryException e) {
@@ -336,9 +343,9 @@ public final class LatticeNode {
 
     private List<ServerServiceDefinition> services() {
         TenantRouter router = new TenantRouter(groups::methods);
-        HostedGroup any = groups.all().iterator().next();
+
         return Stream.concat(
-                        any.services().stream().map(router::route),
+                        groups.services().stream().map(router::route),
                         Stream.of(health.getHealthService().bindService()))
                 .toList();
     }

@@ -18,8 +18,10 @@ import java.util.TreeSet;
 record MembersFile(Path directory) {
     private static final String NAME = "MEMBERS";
 
-    /// Beside the nodes' ids, none of which has a space.
+    // These keys cannot be the id of a node, since they contain a space.
     private static final String INDEX = "log index";
+
+    private static final String LEAVING = "this node is leaving";
 
     private static final String VOTER = "voter ";
     private static final String LISTENER = "listener ";
@@ -27,7 +29,8 @@ record MembersFile(Path directory) {
     /// What the file says.
     ///
     /// @param index of the last log entry that counts in it; states before that are older
-    record Known(Manifest.Group members, long index) {}
+    /// @param leaving whether this node is not among the members, but may still have a vote in Raft
+    record Known(Manifest.Group members, long index, boolean leaving) {}
 
     /// What was last written; empty if the members were never changed.
     Optional<Known> read() throws IOException {
@@ -37,6 +40,7 @@ record MembersFile(Path directory) {
         }
         Properties stored = TextFiles.properties(file);
         long index = index(file, stored);
+        boolean leaving = stored.remove(LEAVING) != null;
         List<Manifest.Replica> voters = new ArrayList<>();
         List<Manifest.Replica> listeners = new ArrayList<>();
         for (String node : new TreeSet<>(stored.stringPropertyNames())) {
@@ -53,7 +57,7 @@ record MembersFile(Path directory) {
         }
         return voters.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Known(new Manifest.Group(voters, listeners), index));
+                : Optional.of(new Known(new Manifest.Group(voters, listeners), index, leaving));
     }
 
     /// Takes the index out of the file's content.
@@ -72,6 +76,9 @@ record MembersFile(Path directory) {
         Manifest.Group members = known.members();
         Properties content = new Properties();
         content.setProperty(INDEX, Long.toString(known.index()));
+        if (known.leaving()) {
+            content.setProperty(LEAVING, "true");
+        }
         members.voters().forEach(it -> content.setProperty(it.nodeId(), VOTER + it.raftAddress()));
         members.listeners()
                 .forEach(it -> content.setProperty(it.nodeId(), LISTENER + it.raftAddress()));

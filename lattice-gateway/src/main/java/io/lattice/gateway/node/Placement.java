@@ -4,9 +4,12 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.config.LatticeConfig.ControlPlaneMode;
+import io.lattice.gateway.raft.member.GroupSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +23,7 @@ import java.util.stream.Stream;
 ///
 /// @param group the group's name in the manifest
 /// @param members of the group, as the manifest has it
-/// @param self this node, one of them
+/// @param self this node, which is one of them unless it [is leaving][#isLeaving]
 record Placement(String group, Manifest.Group members, Manifest.Replica self) {
     /// Finds the node's places in a manifest, by the names of their groups.
     ///
@@ -28,13 +31,42 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
     static List<Placement> atLeastOne(LatticeConfig config, Manifest manifest) throws IOException {
         List<Placement> placements = of(config, manifest);
         if (placements.isEmpty()) {
-            throw new IOException(
-                    "the manifest has no place for node %s: found replicas of groups %s; allowed a group with a replica of that node id (cluster.node_id)"
-                            .formatted(
-                                    config.cluster().nodeId(),
-                                    new TreeSet<>(manifest.groups().keySet())));
+            throw noPlace(config, manifest);
         }
         return placements;
+    }
+
+    /// Finds the groups that the node opens at its start: its places, and then the groups that it has
+    /// data of and no place in. It may still be a voter of those, whose majority depends on it.
+    ///
+    /// @throws IOException if there is no such group, or the configuration contradicts a place
+    static List<Placement> toOpen(LatticeConfig config, Manifest manifest) throws IOException {
+        LatticeConfig.Cluster cluster = config.cluster();
+        Manifest.Replica self =
+                new Manifest.Replica(cluster.nodeId(), cluster.raftAddress().toString());
+        List<Placement> placements = new ArrayList<>(of(config, manifest));
+        new TreeMap<>(manifest.groups())
+                .forEach((name, members) -> {
+                    Path store =
+                            GroupSettings.storeDirectory(
+                                    config.paths().dataDir(), groupId(cluster.name(), name));
+                    if (!members.hasNode(self.nodeId()) && Files.exists(store)) {
+                        placements.add(new Placement(name, members, self));
+                    }
+                });
+        if (placements.isEmpty()) {
+            throw noPlace(config, manifest);
+        }
+        return placements;
+    }
+
+    /// Returns the error of a node that has no group to open.
+    static IOException noPlace(LatticeConfig config, Manifest manifest) {
+        return new IOException(
+                "the manifest has no place for node %s: found replicas of groups %s; allowed a group with a replica of that node id (cluster.node_id)"
+                        .formatted(
+                                config.cluster().nodeId(),
+                                new TreeSet<>(manifest.groups().keySet())));
     }
 
     /// Finds the node's places in a manifest, by the names of their groups; none if it has none.
@@ -61,7 +93,12 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
 
     /// Whether there is no other voter.
     boolean alone() {
-        return members.voters().size() == 1;
+        return members.voters().size() == 1 && !isLeaving();
+    }
+
+    /// Whether the node has the group's data, and is no longer wanted as a member.
+    boolean isLeaving() {
+        return !members.hasNode(self.nodeId());
     }
 
     /// Whether this node has the group's data without a vote.

@@ -57,7 +57,7 @@ record AbsentGroup(
     }
 
     @Override
-    public void readIndex(Consumer<OptionalLong> callback) {
+    public void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
         callback.accept(OptionalLong.empty());
     }
 

@@ -128,6 +128,7 @@ public final class GroupMember {
         proposer.answerBy(answers);
         appenders.onStored(answers::stored);
         ReadIndex readIndex = new ReadIndex(view, members, gate, pauses);
+        appenders.beforeCommit(readIndex::recordCommitIndex);
         ApplyEvents applications =
                 new ApplyEvents(group.name(), proposer, gate, log.syncs(), host.fatal());
         this.stateMachine =
@@ -136,7 +137,8 @@ public final class GroupMember {
                         host.storeOptions().get(),
                         new LogBounds(
                                 host.snapshotThresholdEntries(),
-                                host.settings().ratis().logRetainedEntries()),
+                                host.settings().ratis().logRetainedEntries(),
+                                () -> host.load().get().getLeaderships()),
                         log.found(),
                         applications);
         this.leadership =
@@ -259,12 +261,8 @@ public final class GroupMember {
     ///
     /// @return false if this node turned out to be no member, so that the group has to be opened again
     boolean open() throws IOException, InterruptedException {
-        if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty())) {
-            OptionalLong goneFrom = opening.goneFrom();
-            if (goneFrom.isPresent()) {
-                leaving.giveUp(group, goneFrom.getAsLong());
-                return false;
-            }
+        if (giveUpIfGone()) {
+            return false;
         }
         openDivision();
         if (host.identity().founders().isFetching(group.id())
@@ -275,6 +273,31 @@ public final class GroupMember {
         // Without history it has founded the log, perhaps while others founded one without it.
         return opening.awaitUnlessGone(
                 () -> view.isMember() && (view.hasHistory() || view.leader() != null));
+    }
+
+    /// Opens the log that this node has of a group in which it is no longer wanted. It neither joins nor
+    /// waits for a leader.
+    ///
+    /// @return false if it has no log, or is out of the group already
+    boolean openToLeave() throws IOException, InterruptedException {
+        if (!log.wasPresent() || giveUpIfGone()) {
+            return false;
+        }
+        openDivision();
+        return true;
+    }
+
+    /// Puts log and store aside if a leader confirms that this node is out of the group, and returns
+    /// whether it did.
+    private boolean giveUpIfGone() throws IOException, InterruptedException {
+        if (!opening.mayBeGone(log.wasPresent(), !log.found().isEmpty())) {
+            return false;
+        }
+        OptionalLong goneFrom = opening.goneFrom();
+        if (goneFrom.isPresent()) {
+            leaving.giveUp(group, goneFrom.getAsLong());
+        }
+        return goneFrom.isPresent();
     }
 
     private void openDivision() throws IOException, InterruptedException {
@@ -434,6 +457,7 @@ public final class GroupMember {
 
     /// The leader's log has grown here, on disk.
     void stored() {
+        node.readIndex().recordCommitIndex();
         calls.stored();
     }
 

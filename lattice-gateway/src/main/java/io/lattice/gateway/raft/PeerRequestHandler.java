@@ -71,8 +71,10 @@ final class PeerRequestHandler implements PeerServer.Handler {
     }
 
     @Override
-    public void readIndex(Consumer<OptionalLong> callback) {
-        node.readIndex().confirmLeadership(System.nanoTime() + requestTimeout.toNanos(), callback);
+    public void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
+        node.readIndex()
+                .confirmLeadership(
+                        ageNanos, System.nanoTime() + requestTimeout.toNanos(), callback);
     }
 
     @Override

@@ -251,16 +251,16 @@ public final class RaftHost implements AutoCloseable {
     ///
     /// @throws IOException if a directory can't be used
     public GroupMember open(GroupSettings group) throws IOException, InterruptedException {
-        // Before its files are touched: they may be in use.
-        if (!reserved.add(group.id())) {
-            throw new IllegalStateException("group " + group.name() + " is open already");
-        }
+        reserve(group);
         GroupMember member = null;
         try {
             GroupSettings settings = group;
             while (member == null) {
                 GroupMember opening = new GroupMember(parts, settings);
-                member = openOrClose(opening);
+                member = openOrClose(opening, GroupMember::open);
+                if (member == null) {
+                    LOG.info("opening group {} again", group.name());
+                }
                 settings = opening.group();
             }
             return member;
@@ -271,8 +271,39 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /// The member, or null if it has to be opened again.
-    private @Nullable GroupMember openOrClose(GroupMember member)
+    /// Opens a group in which this node is no longer wanted, so that it can vote until it is removed.
+    ///
+    /// @return empty if the node is out of the group already
+    /// @throws IOException if a directory can't be used
+    public Optional<GroupMember> openToLeave(GroupSettings group)
+            throws IOException, InterruptedException {
+        reserve(group);
+        GroupMember member = null;
+        try {
+            member = openOrClose(new GroupMember(parts, group), GroupMember::openToLeave);
+            return Optional.ofNullable(member);
+        } finally {
+            if (member == null) {
+                reserved.remove(group.id());
+            }
+        }
+    }
+
+    /// Must precede any use of the group's files.
+    private void reserve(GroupSettings group) {
+        if (!reserved.add(group.id())) {
+            throw new IllegalStateException("group " + group.name() + " is open already");
+        }
+    }
+
+    /// A way to open a member. It returns false if the node is not in the group.
+    @FunctionalInterface
+    private interface Opening {
+        boolean open(GroupMember member) throws IOException, InterruptedException;
+    }
+
+    /// Returns the member if it could be opened. Otherwise closes it and returns null.
+    private @Nullable GroupMember openOrClose(GroupMember member, Opening opening)
             throws IOException, InterruptedException {
         groups.put(RaftGroupId.valueOf(member.group().id()), member);
         boolean open = false;
@@ -280,15 +311,13 @@ public final class RaftHost implements AutoCloseable {
             if (stopping) {
                 throw new InterruptedException("stopping");
             }
-            open = member.open();
+            open = opening.open(member);
         } finally {
             if (!open) {
                 close(member);
             }
         }
-        if (!open) {
-            LOG.info("opening group {} again", member.group().name());
-        }
+
         return open ? member : null;
     }
 

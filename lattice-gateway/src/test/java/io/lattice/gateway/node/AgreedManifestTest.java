@@ -1,11 +1,13 @@
 package io.lattice.gateway.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.gateway.raft.TestNode;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.nio.file.Files;
@@ -130,5 +132,20 @@ class AgreedManifestTest {
         after.look(at(7, first, second), List.of());
 
         assertThat(voters(after)).containsExactly("n1", "n2");
+    }
+
+    @Test
+    void aNodeThatIsNotAmongTheMembersStartsUntilItsRemovalIsComplete() throws Exception {
+        var ports = TestNode.addresses(2);
+        LatticeNode.start(
+                        PlainConfig.of(data, "n1", ports.getFirst().port(), ports.getLast().port()))
+                .stop();
+        open().look(at(100, member(2, "n2", "http://host2:2380")), List.of());
+
+        AgreedManifest leaving = open();
+        assertThat(voters(leaving)).containsExactly("n2");
+
+        leaving.noteRemoved();
+        assertThatThrownBy(this::open).hasMessageContaining("was removed from the cluster");
     }
 }

@@ -44,7 +44,8 @@ class NewClusterTest {
                                         IntStream.rangeClosed(1, NODES)
                                                 .mapToObj(this::replica)
                                                 .toList()),
-                                1));
+                                1,
+                                false));
         LatticeNode other = LatticeNode.start(config(2));
         try {
             assertThatThrownBy(() -> NewCluster.force(config(1)))

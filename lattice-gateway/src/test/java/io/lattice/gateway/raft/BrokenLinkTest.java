@@ -98,6 +98,22 @@ class BrokenLinkTest {
         nodes.assertNothingFatal();
     }
 
+    /// The entry takes longer than the check for dead connections would wait on an idle link.
+    @Test
+    void aSlowLinkIsNotMistakenForADeadOne() throws Exception {
+        nodes.start(addresses);
+        nodes.leadWithout("n3");
+        String large = "x".repeat(1_400_000);
+
+        link.limitTo(150_000);
+        nodes.awaitLeader().put("large", large);
+
+        await().atMost(LIMIT)
+                .ignoreExceptions()
+                .until(() -> large.equals(nodes.get("n3").getLocally("large")));
+        nodes.assertNothingFatal();
+    }
+
     /// Nothing else can be written before that entry is committed, and nobody but this follower is there to store it.
     @Test
     void anEntryWhoseAnswerWasLostIsCommittedAllTheSame() throws Exception {

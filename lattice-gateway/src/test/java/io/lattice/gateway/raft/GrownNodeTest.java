@@ -68,7 +68,7 @@ class GrownNodeTest {
         assertThat(again)
                 .failsWithin(LIMIT)
                 .withThrowableThat()
-                .withMessageContaining("was founded anew while this node was away")
+                .withMessageContaining("was founded again while this node was away")
                 .withMessageContaining("it has another cluster id");
     }
 

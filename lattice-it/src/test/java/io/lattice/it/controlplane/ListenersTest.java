@@ -66,6 +66,45 @@ class ListenersTest {
         aListenerThatIsMadeAVoterWhileItIsAwayComesBackAsOne(out);
     }
 
+    @Test
+    void aVoterOfTwoThatRestartsWhileItLeavesVotesUntilItIsRemoved() throws IOException {
+        cp = CLUSTERS.controlPlane();
+        lattice = CLUSTERS.placed(cp);
+        cp.putGroup("g1", lattice, 0, 1);
+        cp.putTenant("default", "g1");
+        for (int node : List.of(0, 1)) {
+            // The size of the majority changes.
+            Path config = lattice.node(node).config();
+            Files.writeString(config, Files.readString(config).replace("quorum_size = 2", ""));
+            lattice.startNode(node);
+        }
+        for (int node : List.of(0, 1)) {
+            lattice.awaitReady(node);
+        }
+        put(1, "before");
+        lattice.kill(0);
+        cp.putGroup("g1", lattice, 0);
+        Await.until(
+                "the node knows that it has no place",
+                LIMIT,
+                () -> lattice.process(1).logText().contains("leaving group g1"),
+                lattice::logTails);
+        lattice.kill(1);
+
+        lattice.startNode(0);
+        lattice.startNode(1);
+
+        awaitMembers(0, List.of(0), List.of());
+        Await.until(
+                "its data are put aside",
+                LIMIT,
+                () -> Files.exists(lattice.node(1).directory().resolve("data/left")),
+                lattice::logTails);
+        lattice.kill(1);
+        assertThat(get(0)).isEqualTo("before");
+        assertThat(put(0, "alone")).isPositive();
+    }
+
     private void itServesWhatAClientAsksFor() {
         try (WatchRecorder watch =
                 WatchRecorder.openWithLeader(lattice.client(LISTENER).channel())) {

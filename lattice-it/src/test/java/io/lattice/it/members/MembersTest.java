@@ -154,6 +154,32 @@ class MembersTest {
         }
     }
 
+    @Test
+    void aMemberOfTwoThatIsKilledWhileItLeavesCompletesItsRemoval() throws Exception {
+        lattice.found(0, 1);
+        lattice.awaitReady(0);
+        lattice.awaitReady(1);
+        MemberList.awaitComplete(() -> lattice.etcdctl(0).run("member", "list"));
+        Await.until(
+                "n2 is removed",
+                Machines.LIMIT,
+                () -> lattice.etcdctl(0).run("member", "remove", idOf(lattice, "n2")).exit() == 0,
+                lattice::logTails);
+        Await.until(
+                "n2 knows of its removal",
+                Machines.LIMIT,
+                () -> lattice.process(1).logText().contains("leaving group"),
+                lattice::logTails);
+        lattice.process(1).kill();
+
+        lattice.restart(1);
+
+        var _ = lattice.process(1).awaitExit(Machines.LIMIT);
+        assertThat(lattice.process(1).logText()).contains("was removed from the cluster");
+        lattice.awaitReady(0);
+        assertThat(lattice.etcdctl(0).run("put", "k", "alone").exit()).isZero();
+    }
+
     private void refusesWhatEtcdRefuses() {
         compare("member list");
         compare("member remove @1");

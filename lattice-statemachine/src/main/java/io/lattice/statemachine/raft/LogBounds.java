@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -18,12 +19,13 @@ import java.util.stream.Stream;
 ///
 /// More is kept for a follower that is catching up ([FollowerHold]): up to twice the size of the
 /// state or [#HELD_BYTES_MIN], whichever is more, but no more than remains free on the log's disk and
-/// no more than one entry for each [#HEAP_BYTES_PER_HELD_ENTRY] of the heap. A follower that needs
-/// more than that gets a newer snapshot.
+/// no more than one entry for each [#HEAP_BYTES_PER_HELD_ENTRY] of the heap, divided among the groups
+/// that the process leads. A follower that needs more than that gets a newer snapshot.
 ///
 /// @param checkpointEntries log entries between two checkpoints
 /// @param retainedEntries newest entries that are kept, if their bytes allow it
-public record LogBounds(long checkpointEntries, long retainedEntries) {
+/// @param leaderships returns how many groups this process leads
+public record LogBounds(long checkpointEntries, long retainedEntries, IntSupplier leaderships) {
     /// Log bytes between two checkpoints.
     static final long CHECKPOINT_BYTES = 128L << 20;
 
@@ -35,6 +37,11 @@ public record LogBounds(long checkpointEntries, long retainedEntries) {
     static final long HEAP_BYTES_PER_HELD_ENTRY = 512;
 
     private static final Pattern SEGMENT = Pattern.compile("log_(?:(\\d+)-(\\d+)|inprogress_\\d+)");
+
+    /// Creates the bounds of a process with one group.
+    public LogBounds(long checkpointEntries, long retainedEntries) {
+        this(checkpointEntries, retainedEntries, () -> 1);
+    }
 
     /// A file of the log that is written no more.
     private record Closed(long last, long bytes) {}
@@ -83,8 +90,9 @@ public record LogBounds(long checkpointEntries, long retainedEntries) {
                 : usual;
     }
 
-    private static boolean mayHold(Path segments, long entries, long bytes, long stateBytes) {
-        return entries <= Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_HELD_ENTRY
+    private boolean mayHold(Path segments, long entries, long bytes, long stateBytes) {
+        long heapBytes = Runtime.getRuntime().maxMemory() / Math.max(1, leaderships.getAsInt());
+        return entries <= heapBytes / HEAP_BYTES_PER_HELD_ENTRY
                 && bytes <= Math.max(HELD_BYTES_MIN, 2 * stateBytes)
                 && bytes <= segments.toFile().getUsableSpace();
     }

@@ -65,6 +65,9 @@ class LogBoundsTest {
                 .isEqualTo(199);
         assertThat(new LogBounds(1, 0).expendable(segments, 201 + entriesMax, 0, 200))
                 .isEqualTo(399);
+        assertThat(new LogBounds(1, 0, () -> 2).expendable(segments, 201 + entriesMax / 2, 0, 200))
+                .as("in a process that leads two groups")
+                .isEqualTo(399);
     }
 
     @Test

@@ -98,7 +98,10 @@ public final class GroupOpener {
 
     /// Whether nobody else may know of the group's log.
     private boolean isAlone() {
-        return group.get().members().size() == 1;
+        return group.get().members().stream()
+                .map(PeerAddress::nodeId)
+                .toList()
+                .equals(List.of(settings.nodeId()));
     }
 
     /// Has Ratis open the group's files, or makes them when it is clear how.
@@ -176,7 +179,7 @@ public final class GroupOpener {
             Optional<String> difference = difference(left, formation, gone.get());
             if (difference.isPresent()) {
                 throw new DirectoryException(
-                        "group %s was founded anew while this node was away: %s. %s has data of the former group: to use it, stop the other nodes and read it here; to join the new group without it, move %s and %s aside"
+                        "group %s was founded again while this node was away: %s. %s has data of the former group: to use it, stop the other nodes and read it here; to join the new group without it, move %s and %s aside"
                                 .formatted(
                                         left.name(),
                                         difference.get(),

@@ -45,7 +45,9 @@ public final class PeerServer {
 
         /// Answers the index up to which a follower must have applied, or empty if this node can't prove that it
         /// leads.
-        void readIndex(Consumer<OptionalLong> callback);
+        ///
+        /// @param ageNanos the index may omit what was acknowledged within this time
+        void readIndex(long ageNanos, Consumer<OptionalLong> callback);
 
         /// Puts a follower's proposal into the log.
         void forward(ForwardRequest request, Consumer<ForwardReply> callback);
@@ -118,12 +120,14 @@ public final class PeerServer {
                     }
                 }
                 case READ_INDEX ->
-                        handler.readIndex(index ->
-                                send(
-                                        reply.setReadIndex(
-                                                ReadIndexReply.newBuilder()
-                                                        .setConfirmed(index.isPresent())
-                                                        .setIndex(index.orElse(0)))));
+                        handler.readIndex(
+                                request.getReadIndex().getAgeNanos(),
+                                index ->
+                                        send(
+                                                reply.setReadIndex(
+                                                        ReadIndexReply.newBuilder()
+                                                                .setConfirmed(index.isPresent())
+                                                                .setIndex(index.orElse(0)))));
                 case FORWARD ->
                         handler.forward(
                                 request.getForward(),

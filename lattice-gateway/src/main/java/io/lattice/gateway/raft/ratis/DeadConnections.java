@@ -12,6 +12,7 @@ import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.TermRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +33,9 @@ import org.slf4j.LoggerFactory;
 /// So each connection is asked now and then what the other end answers at once, even while it writes a snapshot to its disk. One that
 /// says nothing is in doubt until the node answers on our own channel. If the connection doesn't even then, it is closed. A node that is
 /// paused or away keeps its connections.
+///
+/// On a slow link the question waits behind the entries and snapshots in flight, so it gets the time that those take.
+/// The connection for heartbeats carries none of them, and shows at once that a link was down.
 ///
 /// Looked at by the Raft ticker; answers come on any thread.
 final class DeadConnections {
@@ -48,10 +53,14 @@ final class DeadConnections {
     /// In election timeouts, for the same.
     private static final int ANSWER_TIMEOUTS = 2;
 
+    /// The slowest link that is not mistaken for a dead one, in bytes for each millisecond.
+    private static final long SLOW_LINK_BYTES_PER_MS = 128;
+
     private static final PeerRequest QUESTION =
             PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()).build();
 
     private final Supplier<PeerSender> members;
+    private final Supplier<List<LogAppenders>> appenders;
     private final long answerMsMax;
 
     /// Peers that have been asked.
@@ -64,7 +73,12 @@ final class DeadConnections {
     private int round;
 
     /// @param members reaches the other nodes by our own channel
-    DeadConnections(Supplier<PeerSender> members, Duration electionTimeoutMax) {
+    /// @param appenders those of all groups
+    DeadConnections(
+            Supplier<PeerSender> members,
+            Supplier<List<LogAppenders>> appenders,
+            Duration electionTimeoutMax) {
+        this.appenders = appenders;
         this.members = members;
         this.answerMsMax =
                 Math.max(ANSWER_MIN.toMillis(), ANSWER_TIMEOUTS * electionTimeoutMax.toMillis());
@@ -86,7 +100,7 @@ final class DeadConnections {
 
     private CompletableFuture<Void> check(RaftPeerId id, PeerChannels channels) {
         if (!inDoubt.contains(id)) {
-            return areAnswered(channels.open(id))
+            return areAnswered(id, channels)
                     .thenAccept(answered -> {
                         if (!answered) {
                             inDoubt.add(id);
@@ -96,7 +110,7 @@ final class DeadConnections {
         return isThere(id)
                 .thenCompose(there ->
                         there
-                                ? areAnswered(channels.open(id))
+                                ? areAnswered(id, channels)
                                         .thenAccept(answered -> decide(id, answered, channels))
                                 : CompletableFuture.completedFuture(null));
     }
@@ -117,19 +131,33 @@ final class DeadConnections {
         return there;
     }
 
-    private CompletableFuture<Boolean> areAnswered(List<ManagedChannel> connections) {
-        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
-        for (ManagedChannel connection : connections) {
-            all = all.thenCombine(isAnswered(connection), Boolean::logicalAnd);
-        }
-        return all;
+    private CompletableFuture<Boolean> areAnswered(RaftPeerId id, PeerChannels channels) {
+        CompletableFuture<Boolean> data =
+                isAnswered(
+                        channels.openForData(id),
+                        answerMsMax + bytesInFlight(id) / SLOW_LINK_BYTES_PER_MS);
+        return isAnswered(channels.openForHeartbeats(id), answerMsMax)
+                .thenCompose(
+                        answered -> answered ? data : CompletableFuture.completedFuture(false));
+    }
+
+    private long bytesInFlight(RaftPeerId id) {
+        return appenders.get().stream()
+                .map(group -> group.get(id.toString()))
+                .filter(Objects::nonNull)
+                .mapToLong(PushingAppender::bytesInFlight)
+                .sum();
     }
 
     /// Whether anything comes. That there is no connection is an answer too: Ratis tries again by itself.
-    private CompletableFuture<Boolean> isAnswered(ManagedChannel connection) {
+    private CompletableFuture<Boolean> isAnswered(
+            @Nullable ManagedChannel connection, long timeoutMs) {
+        if (connection == null) {
+            return CompletableFuture.completedFuture(true);
+        }
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
         CallOptions options =
-                CallOptions.DEFAULT.withDeadlineAfter(answerMsMax, TimeUnit.MILLISECONDS);
+                CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
         StreamObserver<PeerRequest> question =
                 ClientCalls.asyncBidiStreamingCall(
                         connection.newCall(PeerWire.EXCHANGE, options),

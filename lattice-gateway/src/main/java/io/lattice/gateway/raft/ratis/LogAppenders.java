@@ -21,6 +21,8 @@ public final class LogAppenders {
     /// Told whenever a follower may have stored more.
     private volatile Runnable stored = () -> {};
 
+    private volatile Runnable committing = () -> {};
+
     /// @param teller tells the followers what is committed
     public LogAppenders(CommitTeller teller) {
         this.teller = teller;
@@ -31,6 +33,13 @@ public final class LogAppenders {
     /// @param told on a thread that must not block
     public void onStored(Runnable told) {
         stored = told;
+    }
+
+    /// Sets the callback that runs before a follower's response may advance the commit index.
+    ///
+    /// @param callback must not block
+    public void beforeCommit(Runnable callback) {
+        committing = callback;
     }
 
     /// Index up to which all voters have the log on disk, as this node knows while it leads.
@@ -55,7 +64,13 @@ public final class LogAppenders {
     /// Makes the sender to a follower, and remembers it.
     PushingAppender add(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
         PushingAppender appender =
-                new PushingAppender(server, state, follower, teller, () -> stored.run());
+                new PushingAppender(
+                        server,
+                        state,
+                        follower,
+                        teller,
+                        () -> committing.run(),
+                        () -> stored.run());
         String raftId = follower.getId().toString();
         newest.put(raftId, appender);
         return appender;

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.util.PeerProxyMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,15 +63,23 @@ final class PeerChannels {
         return newest.values();
     }
 
-    /// Those of a peer's connections that are there or being made.
-    List<ManagedChannel> open(RaftPeerId id) {
+    /// Returns the connection for entries, snapshots and votes, or null if it is neither open nor opening.
+    @Nullable ManagedChannel openForData(RaftPeerId id) {
+        return open(id, RatisInternals.CHANNEL);
+    }
+
+    /// Returns the connection for heartbeats, or null if it is neither open nor opening.
+    @Nullable ManagedChannel openForHeartbeats(RaftPeerId id) {
+        return open(id, RatisInternals.HEARTBEAT_CHANNEL);
+    }
+
+    private @Nullable ManagedChannel open(RaftPeerId id, RatisField<ManagedChannel> field) {
         try {
-            return channels(ratis.get().getProxy(id)).stream()
-                    .filter(channel -> OPEN.contains(channel.getState(false)))
-                    .toList();
+            ManagedChannel channel = field.get(ratis.get().getProxy(id));
+            return OPEN.contains(channel.getState(false)) ? channel : null;
         } catch (IOException e) {
             LOG.debug("connections are being closed", e);
-            return List.of();
+            return null;
         }
     }
 

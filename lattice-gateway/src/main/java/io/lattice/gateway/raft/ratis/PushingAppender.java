@@ -58,6 +58,7 @@ final class PushingAppender extends LogAppenderBase {
 
     private final String follower;
     private final CommitTeller teller;
+    private final Runnable committing;
     private final Runnable stored;
     private final GrpcServerMetrics metrics;
     private final FollowerChannels channels;
@@ -95,16 +96,19 @@ final class PushingAppender extends LogAppenderBase {
 
     /// Called under the server's lock.
     ///
+    /// @param committing is called before a response may advance the commit index; must not block
     /// @param stored is called whenever the follower may have stored more; must not block
     PushingAppender(
             RaftServer.Division server,
             LeaderState state,
             FollowerInfo info,
             CommitTeller teller,
+            Runnable committing,
             Runnable stored) {
         super(server, state, info);
         this.follower = info.getId().toString();
         this.teller = teller;
+        this.committing = committing;
         this.stored = stored;
         this.metrics = new GrpcServerMetrics(server.getMemberId().toString());
         this.channels =
@@ -185,6 +189,7 @@ final class PushingAppender extends LogAppenderBase {
         metrics.onRequestSuccess(follower, response.getIsHearbeat());
         getLeaderState().onFollowerCommitIndex(info, response.getFollowerCommit());
         if (info.updateMatchIndex(response.getMatchIndex())) {
+            committing.run();
             getLeaderState().onFollowerSuccessAppendEntries(info);
         }
         stored.run();
@@ -419,6 +424,15 @@ final class PushingAppender extends LogAppenderBase {
     /// Returns why the follower is silent, as far as that is known.
     String trouble() {
         return heartbeats.isFailing() ? PeerAvailability.describe(failure) : "no response";
+    }
+
+    /// Returns an upper bound of the bytes that were sent and have no response yet.
+    long bytesInFlight() {
+        if (!isRunning()) {
+            return 0;
+        }
+        return entries.bytesInFlight()
+                + (isSendingSnapshot() ? SnapshotSender.BYTES_IN_FLIGHT_MAX : 0);
     }
 
     boolean isSendingSnapshot() {

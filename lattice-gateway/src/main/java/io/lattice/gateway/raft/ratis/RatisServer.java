@@ -104,7 +104,9 @@ public final class RatisServer {
         RatisTraffic.install();
         this.availability =
                 new PeerAvailability(groups::allAppenders, settings.electionTimeoutMax());
-        this.dead = new DeadConnections(groups::members, settings.electionTimeoutMax());
+        this.dead =
+                new DeadConnections(
+                        groups::members, groups::allAppenders, settings.electionTimeoutMax());
         Parameters parameters = new Parameters();
         StoredVotes votes =
                 new StoredVotes(group -> new RaftFolders(walDirectory, group).log(), fatal);

@@ -51,6 +51,7 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
     private static final int CHUNKS_IN_FLIGHT_MAX = 4;
+    static final int BYTES_IN_FLIGHT_MAX = CHUNKS_IN_FLIGHT_MAX * SnapshotWire.CHUNK_BYTES;
     private static final Duration STALL = Duration.ofSeconds(60);
 
     /// A follower of an earlier version syncs the whole snapshot before its last response.

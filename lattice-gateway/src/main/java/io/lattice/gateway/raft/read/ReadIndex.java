@@ -66,6 +66,8 @@ public final class ReadIndex {
     private final PeerSender peers;
     private final ApplyWait gate;
     private final Pauses pauses;
+    private final CommitHistory history = new CommitHistory();
+    private final StartCorrection correction;
 
     /// The voter that answered last, to be asked first.
     private volatile String quickest = "";
@@ -82,6 +84,7 @@ public final class ReadIndex {
         this.peers = peers;
         this.gate = gate;
         this.pauses = pauses;
+        this.correction = new StartCorrection(raft, peers, pauses);
     }
 
     /// Runs `ready` when everything that was acknowledged before this call is visible here, or `failed` if that
@@ -99,21 +102,31 @@ public final class ReadIndex {
 
     /// As [#await], for what begins with this call and is to miss nothing that comes after it: tells an index that covers what was
     /// acknowledged before, and as little else as can be. A leader takes its commit index at once; a follower asks for one without
-    /// waiting for the end of another round, unless several are under way.
+    /// waiting for the end of another round, unless several are under way, and then corrects it ([StartCorrection]).
     ///
     /// @param ready is given the index once it is applied here
     public void awaitMoment(
             long deadlineNanos, LongConsumer ready, Consumer<ProposalFailure> failed) {
         WaitingRead.Committed now = committed();
+        LongConsumer start =
+                index -> gate.await(index, deadlineNanos, () -> ready.accept(index), failed);
         join(
                 new WaitingRead(
                         deadlineNanos,
                         false,
                         now,
-                        index ->
-                                gate.await(index, deadlineNanos, () -> ready.accept(index), failed),
+                        now == null ? correction.onArrival(start) : start,
                         failed),
                 now == null);
+    }
+
+    /// Records the commit index if this node leads. Call it just before the index may advance.
+    public void recordCommitIndex() {
+        long nanos = pauses.nanos();
+        WaitingRead.Committed now = committed();
+        if (now != null) {
+            history.add(nanos, now);
+        }
     }
 
     /// What this node knows to be committed as the leader; null if it isn't. Counts if a round that begins later confirms the term:
@@ -127,11 +140,21 @@ public final class ReadIndex {
 
     /// For a follower that asks: an index by this node's own leadership, or empty.
     public void confirmLeadership(long deadlineNanos, Consumer<OptionalLong> callback) {
+        confirmLeadership(0, deadlineNanos, callback);
+    }
+
+    /// As [#confirmLeadership(long, Consumer)], for an index that may omit the most recent writes.
+    ///
+    /// @param ageNanos the index covers the writes that were acknowledged this long ago
+    public void confirmLeadership(
+            long ageNanos, long deadlineNanos, Consumer<OptionalLong> callback) {
+        WaitingRead.Committed earlier =
+                ageNanos > 0 ? history.firstSince(pauses.nanos() - ageNanos) : null;
         join(
                 new WaitingRead(
                         deadlineNanos,
                         true,
-                        committed(),
+                        earlier == null ? committed() : earlier,
                         index -> callback.accept(OptionalLong.of(index)),
                         failure -> callback.accept(OptionalLong.empty())),
                 false);

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,6 +28,8 @@ public final class DelayedLink implements AutoCloseable {
     private volatile boolean oneWay;
     private final AtomicLong carried = new AtomicLong();
     private volatile long bulkUpTo = Long.MAX_VALUE;
+    private volatile CountDownLatch resumed = new CountDownLatch(0);
+    private volatile long nanosPerByte;
 
     /// @param delay of each way
     public DelayedLink(Duration delay) throws IOException {
@@ -58,7 +61,13 @@ public final class DelayedLink implements AutoCloseable {
     /// Lets so many more bytes reach the node, and then stalls each connection that carries bulk data
     /// until [#resume]. Heartbeats still pass.
     public void stallAfter(long bytes) {
+        resumed = new CountDownLatch(1);
         bulkUpTo = carried.get() + bytes;
+    }
+
+    /// Limits the rate of each connection.
+    public void limitTo(long bytesPerSecond) {
+        nanosPerByte = TimeUnit.SECONDS.toNanos(1) / bytesPerSecond;
     }
 
     public boolean isStalled() {
@@ -67,6 +76,7 @@ public final class DelayedLink implements AutoCloseable {
 
     public void resume() {
         bulkUpTo = Long.MAX_VALUE;
+        resumed.countDown();
     }
 
     /// Has the connections of now carry nothing any more, not even their end, as if the host behind them had no power. New ones work.
@@ -150,12 +160,10 @@ public final class DelayedLink implements AutoCloseable {
                 for (long left = nanosTo(part); left > 0; left = nanosTo(part)) {
                     TimeUnit.NANOSECONDS.sleep(left);
                 }
-                while (!answers
-                        && part.bytes.length > BULK_BYTES
-                        && isStalled()
-                        && !to.isClosed()) {
-                    TimeUnit.MILLISECONDS.sleep(5);
+                while (!answers && part.bytes.length > BULK_BYTES && isStalled()) {
+                    resumed.await();
                 }
+                TimeUnit.NANOSECONDS.sleep(part.bytes.length * nanosPerByte);
                 if (!abandoned.contains(to) && !(answers && oneWay)) {
                     to.getOutputStream().write(part.bytes);
                     carried.addAndGet(answers ? 0 : part.bytes.length);
@@ -177,6 +185,7 @@ public final class DelayedLink implements AutoCloseable {
     @Override
     public void close() throws IOException {
         entrance.close();
+        resume();
         open.addAll(abandoned);
         for (Socket socket : open) {
             socket.close();

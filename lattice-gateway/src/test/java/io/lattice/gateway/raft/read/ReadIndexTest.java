@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReadIndexTest extends ReadIndexFixture {
     @Test
@@ -305,6 +307,7 @@ class ReadIndexTest extends ReadIndexFixture {
         read("a");
         FakePeers.Asked slow = peers.next("n2");
 
+        standing.commits(33);
         begin("b");
         peers.next("n2").readIndex(33);
 
@@ -315,6 +318,47 @@ class ReadIndexTest extends ReadIndexFixture {
         assertThat(peers.count()).isEqualTo(3);
         slow.readIndex(34);
         assertThat(events).containsExactly("b 33", "a");
+    }
+
+    @Test
+    void aFollowersWatchDoesNotSkipWhatWasCommittedWhileItsRequestWasDelayed() {
+        standing.follows("n2", 5);
+        begin("watch");
+        time.pass(3_000_000);
+        peers.next("n2").readIndex(12);
+
+        FakePeers.Asked second = peers.next("n2");
+        assertThat(second.request().getReadIndex().getAgeNanos()).isEqualTo(3_000_000);
+        second.readIndex(11);
+
+        assertThat(events).containsExactly("watch 11");
+    }
+
+    @Test
+    void aWatchKeepsItsReadIndexIfTheSecondRequestFails() {
+        standing.follows("n2", 5);
+        begin("watch");
+        peers.next("n2").readIndex(12);
+
+        peers.next("n2").lost();
+
+        assertThat(events).containsExactly("watch 12");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 12", "999, 12", "1000, 11", "1999, 11", "2000, 10", "5000, 10"})
+    void aLeaderOmitsOnlyWhatItCommittedWithinTheAge(long ageNanos, long expected) {
+        for (long index = 11; index <= 12; index++) {
+            readIndex.recordCommitIndex();
+            standing.commits(index);
+            time.pass(1_000);
+        }
+        List<OptionalLong> confirmed = new ArrayList<>();
+
+        readIndex.confirmLeadership(ageNanos, time.nanos() + SECOND, confirmed::add);
+        peers.next("n2").term(5);
+
+        assertThat(confirmed).containsExactly(OptionalLong.of(expected));
     }
 
     @Test
