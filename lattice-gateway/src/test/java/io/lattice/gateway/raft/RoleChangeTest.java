@@ -10,8 +10,16 @@ import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.gateway.raft.ratis.RatisCalls;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import org.apache.ratis.client.impl.ClientProtoUtils;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.MemberRoles;
+import org.apache.ratis.server.leader.LogAppender;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -168,5 +176,51 @@ class RoleChangeTest {
         nodes.awaitLeader().put("after", "2");
         assertThat(demoted.get("before") + demoted.get("after")).isEqualTo("12");
         nodes.assertNothingFatal();
+    }
+
+    /// A leader steps down under its monitor, and waits there for its appenders. One that needed the monitor
+    /// would stop the node's event loop for five seconds.
+    @Test
+    void anAppenderThatLearnsOfAHigherTermDoesNotNeedTheLeadersMonitor() throws Exception {
+        configure(addresses.subList(0, 2), List.of());
+        nodes.start(voters);
+        TestNode leader = nodes.awaitLeader();
+        RaftView follower = nodes.get(leader == nodes.get("n1") ? "n2" : "n1").node().view();
+        MemberRoles.suspendCandidacy(follower.division(), true);
+        leader.put("before", "1");
+        LogAppender appender =
+                Objects.requireNonNull(leader.member().appenders().get(follower.raftId()));
+        String rejection = "Failed to recognize " + leader.node().view().raftId();
+
+        try (LogLines lines = LogLines.of(RaftServer.Division.class)) {
+            synchronized (leader.node().view().division()) {
+                var _ =
+                        follower.division()
+                                .getRaftServer()
+                                .appendEntries(heartbeatOfNextTerm(follower));
+                await().atMost(LIMIT)
+                        .until(() -> {
+                            appender.triggerHeartbeat();
+                            return lines.countWith(rejection) >= 10;
+                        });
+            }
+        }
+
+        await().atMost(LIMIT)
+                .ignoreExceptions()
+                .until(() -> nodes.awaitLeader().put("after", "2") > 0);
+        nodes.assertNothingFatal();
+    }
+
+    private static AppendEntriesRequestProto heartbeatOfNextTerm(RaftView follower) {
+        RaftGroupMemberId member = follower.division().getMemberId();
+        return AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(
+                        ClientProtoUtils.toRaftRpcRequestProtoBuilder(
+                                RaftGroupMemberId.valueOf(
+                                        RaftPeerId.valueOf("n3~1"), member.getGroupId()),
+                                member.getPeerId()))
+                .setLeaderTerm(follower.term() + 1)
+                .build();
     }
 }

@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// [#run] has a thread of its own, and only that thread moves the follower's next index. Responses
 /// come on event loops, which only record successes and leave the rest to that thread. The methods
-/// that other classes call are thread-safe and never block.
+/// that other classes call are thread-safe and never block. The appender's thread must never take the
+/// server's monitor, because a leader that steps down holds it while it waits for that thread.
 final class PushingAppender extends LogAppenderBase {
     private static final Logger LOG = LoggerFactory.getLogger(PushingAppender.class);
 
@@ -143,6 +144,12 @@ final class PushingAppender extends LogAppenderBase {
                 getLeaderState().checkHealth(getFollower());
                 getEventAwaitForSignal().await(waitNanos(pauseNanos), TimeUnit.NANOSECONDS);
             }
+        } catch (IllegalStateException e) {
+            // Ratis asserts that the term is still that of the leadership.
+            if (isRunning()) {
+                throw e;
+            }
+            LOG.debug("{}: the leadership has ended", this, e);
         } finally {
             snapshots.close();
             entries.close();
@@ -230,7 +237,8 @@ final class PushingAppender extends LogAppenderBase {
             AppendEntriesReplyProto response = next.response();
             if (response.getResult() == AppendResult.NOT_LEADER) {
                 metrics.onRequestNotLeader(follower);
-                onFollowerTerm(response.getTerm());
+                // LogAppender.onFollowerTerm would take the server's monitor.
+                getLeaderState().onFollowerTerm(getFollower(), response.getTerm());
                 continue;
             }
             metrics.onRequestInconsistency(follower);
