@@ -1,16 +1,25 @@
 package io.lattice.gateway.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.raft.TestNode;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.etcdserverpb.PutRequest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NewClusterTest {
     private static final int NODES = 2;
@@ -53,6 +62,54 @@ class NewClusterTest {
                     .hasMessageContaining("--force-new-cluster: found [n2] running");
         } finally {
             other.stop();
+        }
+    }
+
+    /// A file in the place of the folder `left` ends the procedure before it moves the log or the store.
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aProcedureThatEndsHalfwayLosesNothing(boolean beforeTheLog) throws Exception {
+        LatticeConfig config = config(1);
+        assertThat(putAndGetPrevious("first")).isEmpty();
+        Path obstacle =
+                Files.createFile(
+                        (beforeTheLog ? config.paths().walDir() : config.paths().dataDir())
+                                .resolve("left"));
+        assertThatThrownBy(() -> NewCluster.force(config)).isInstanceOf(IOException.class);
+        Files.delete(obstacle);
+
+        if (beforeTheLog) {
+            assertThat(putAndGetPrevious("second")).isEqualTo("first");
+        } else {
+            assertThatThrownBy(() -> LatticeNode.start(config))
+                    .hasMessageContaining("--force-new-cluster");
+        }
+        NewCluster.force(config);
+
+        assertThat(putAndGetPrevious("third")).isEqualTo(beforeTheLog ? "second" : "first");
+    }
+
+    /// Runs n1 for one put.
+    private String putAndGetPrevious(String value) throws Exception {
+        LatticeNode node = LatticeNode.start(config(1));
+        ManagedChannel channel =
+                NettyChannelBuilder.forAddress("127.0.0.1", ports.get(NODES))
+                        .usePlaintext()
+                        .build();
+        try {
+            return KVGrpc.newBlockingStub(channel)
+                    .put(
+                            PutRequest.newBuilder()
+                                    .setKey(ByteString.copyFromUtf8("k"))
+                                    .setValue(ByteString.copyFromUtf8(value))
+                                    .setPrevKv(true)
+                                    .build())
+                    .getPrevKv()
+                    .getValue()
+                    .toStringUtf8();
+        } finally {
+            channel.shutdownNow();
+            node.stop();
         }
     }
 }
