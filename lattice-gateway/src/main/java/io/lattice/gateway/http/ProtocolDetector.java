@@ -3,6 +3,7 @@ package io.lattice.gateway.http;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryCalls;
+import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.RoomyAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -45,6 +46,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return;
         }
         ctx.channel().config().setAllocator(new RoomyAllocator(ctx.alloc()));
+        ctx.pipeline().addFirst(ReadTime.HANDLER);
         PortTls material = port.listeners().tlsOf(ctx.channel());
         if (material == null) {
             handshaken = true;

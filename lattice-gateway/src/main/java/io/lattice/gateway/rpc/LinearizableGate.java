@@ -46,15 +46,19 @@ public final class LinearizableGate {
                 failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException()));
     }
 
-    /// As [#await], for a watch that begins with this call: `ready` is given the index of the log up to which that was acknowledged
-    /// before.
-    public void awaitMoment(LongConsumer ready, Consumer<StatusRuntimeException> refused) {
+    /// As [#await], for a watch without a start revision.
+    ///
+    /// @param arrivalNanos a time by which the client's request had arrived
+    /// @param ready is given a log index that covers everything acknowledged before that time
+    public void awaitMoment(
+            long arrivalNanos, LongConsumer ready, Consumer<StatusRuntimeException> refused) {
         StatusRuntimeException refusal = linearizable();
         if (refusal != null) {
             refused.accept(refusal);
             return;
         }
         readIndex.awaitMoment(
+                arrivalNanos,
                 System.nanoTime() + timeout.toNanos(),
                 index -> {
                     StatusRuntimeException late = linearizable();

@@ -19,6 +19,7 @@ import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.wire.PackedMessages;
+import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
@@ -71,7 +72,7 @@ public final class WatchService implements BindableService {
     private static WatchContext.Fence fence(LinearizableGate gate) {
         return (now, ready, failed) -> {
             if (now) {
-                gate.awaitMoment(ready, failed);
+                gate.awaitMoment(ReadTime.nanos(), ready, failed);
             } else {
                 gate.awaitApplied(() -> ready.accept(Long.MAX_VALUE), failed);
             }

@@ -104,10 +104,14 @@ public final class ReadIndex {
     /// acknowledged before, and as little else as can be. A leader takes its commit index at once; a follower asks for one without
     /// waiting for the end of another round, unless several are under way, and then corrects it ([StartCorrection]).
     ///
+    /// @param arrivalNanos a time by which the client's request had arrived
     /// @param ready is given the index once it is applied here
     public void awaitMoment(
-            long deadlineNanos, LongConsumer ready, Consumer<ProposalFailure> failed) {
-        WaitingRead.Committed now = committed();
+            long arrivalNanos,
+            long deadlineNanos,
+            LongConsumer ready,
+            Consumer<ProposalFailure> failed) {
+        WaitingRead.Committed now = committedAt(arrivalNanos);
         LongConsumer start =
                 index -> gate.await(index, deadlineNanos, () -> ready.accept(index), failed);
         join(
@@ -115,7 +119,7 @@ public final class ReadIndex {
                         deadlineNanos,
                         false,
                         now,
-                        now == null ? correction.onArrival(start) : start,
+                        now == null ? correction.onArrival(arrivalNanos, start) : start,
                         failed),
                 now == null);
     }
@@ -138,6 +142,13 @@ public final class ReadIndex {
                 : null;
     }
 
+    /// As [#committed()], for a moment ago.
+    private WaitingRead.@Nullable Committed committedAt(long nanos) {
+        WaitingRead.Committed now = committed();
+        WaitingRead.Committed earlier = now == null ? null : history.firstSince(nanos);
+        return earlier == null ? now : earlier;
+    }
+
     /// For a follower that asks: an index by this node's own leadership, or empty.
     public void confirmLeadership(long deadlineNanos, Consumer<OptionalLong> callback) {
         confirmLeadership(0, deadlineNanos, callback);
@@ -148,13 +159,12 @@ public final class ReadIndex {
     /// @param ageNanos the index covers the writes that were acknowledged this long ago
     public void confirmLeadership(
             long ageNanos, long deadlineNanos, Consumer<OptionalLong> callback) {
-        WaitingRead.Committed earlier =
-                ageNanos > 0 ? history.firstSince(pauses.nanos() - ageNanos) : null;
+
         join(
                 new WaitingRead(
                         deadlineNanos,
                         true,
-                        earlier == null ? committed() : earlier,
+                        ageNanos > 0 ? committedAt(pauses.nanos() - ageNanos) : committed(),
                         index -> callback.accept(OptionalLong.of(index)),
                         failure -> callback.accept(OptionalLong.empty())),
                 false);

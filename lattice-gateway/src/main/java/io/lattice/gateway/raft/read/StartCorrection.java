@@ -35,11 +35,11 @@ final class StartCorrection {
         this.clock = clock;
     }
 
-    /// Notes that a watch arrives now, and returns the callback for its read index.
+    /// Returns the callback for the read index of a watch that has just arrived.
     ///
+    /// @param arrivalNanos a time by which the client's request had arrived
     /// @param start is given the corrected index, or the read index if that cannot be improved
-    LongConsumer onArrival(LongConsumer start) {
-        long arrivalNanos = clock.nanos();
+    LongConsumer onArrival(long arrivalNanos, LongConsumer start) {
         long known = raft.committedIndex();
         return index -> {
             String leader = raft.leader();

@@ -41,6 +41,7 @@ abstract class ReadIndexFixture {
 
     void begin(String name) {
         readIndex.awaitMoment(
+                time.nanos(),
                 time.nanos() + 1_000 * SECOND,
                 index -> events.add(name + " " + index),
                 failure -> events.add(name + " " + failure));
