@@ -171,16 +171,17 @@ class LatticeCluster:
 
 
 class PlacedCluster:
-    """Three Lattice servers that take their groups and tenants from a control plane, which is one etcd server."""
+    """Lattice servers that take their groups and tenants from a control plane, which is one etcd server."""
 
     name = "lattice"
     client_files = None
 
-    def __init__(self, root, directory, base_port, groups, extra=""):
-        """groups: how many, each with all three nodes and one tenant. extra: TOML that follows the nodes' configuration."""
+    def __init__(self, root, directory, base_port, groups, extra="", nodes=NODES):
+        """groups: how many, each with all nodes and one tenant. extra: TOML that follows the nodes' configuration."""
         self.groups = groups
         self.tenants = placement.tenants(groups)
-        self.ports = [base_port + 100 + 10 * i for i in range(len(NODES))]
+        self._nodes = nodes
+        self.ports = [base_port + 100 + 10 * i for i in range(len(nodes))]
         self.endpoints = [f"127.0.0.1:{port}" for port in self.ports]
         self._extra = extra
         self._program = root / "dist" / "lattice" / "bin" / "lattice"
@@ -194,14 +195,14 @@ class PlacedCluster:
         self._directory.mkdir(parents=True)
         self._control_plane.start()
         self._put_manifest()
-        for node, port in zip(NODES, self.ports):
+        for node, port in zip(self._nodes, self.ports):
             for used in (port, port + 1, port + 2):
                 require_free(used)
             self._servers.append(self._launch(node, port))
 
     def _put_manifest(self):
         # Not by `lattice cp apply`, whose transactions are too small for many groups. No node looks yet.
-        for key, value in placement.documents(self.groups, NODES, self.ports).items():
+        for key, value in placement.documents(self.groups, self._nodes, self.ports).items():
             put(self._control_plane.endpoints[0], key, value)
 
     def _launch(self, node, port):
@@ -233,7 +234,7 @@ class PlacedCluster:
         return [text_of(f"http://127.0.0.1:{port + 2}/metrics") for port in self.ports]
 
     def pids(self):
-        for node, server in zip(NODES, self._servers):
+        for node, server in zip(self._nodes, self._servers):
             if server.poll() is not None:
                 raise ClusterError(f"{node} ended with {server.returncode}; see {self._directory / node / 'lattice.log'}")
         return [server.pid for server in self._servers]

@@ -334,6 +334,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return switch (message) {
             case MessageLite whole -> whole.getSerializedSize();
             case LongMessage inParts -> inParts.length();
+            case RefusedMessage refused -> refused.bytes();
             default -> 0;
         };
     }

@@ -10,6 +10,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
@@ -36,7 +37,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// A call with one request parses it when the body is complete. In a stream, requests follow each
 /// other in the body: each is delivered at once if the service wants it, and no more of the body is
-/// read while one waits. Buffered bytes count against the [RequestMemory].
+/// read while one waits. Buffered bytes count against the [RequestMemory]. A large request is parsed
+/// on another thread, because the event loop also serves other clients.
 ///
 /// A request that can't be read ends the call with an error, unlike etcd's gateway, which then only tells the service that there
 /// are no more, and leaves the client waiting. So does one that has begun, or the first one, and isn't complete in time.
@@ -52,11 +54,15 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     /// A body of this size claims no memory, so that small calls go on whatever others hold.
     private static final int UNCLAIMED_BYTES_MAX = 4 << 10;
 
+    /// Parsing this much takes a few milliseconds at worst.
+    private static final int PARSED_ON_LOOP_BYTES_MAX = 32 << 10;
+
     private final HttpExchange exchange;
     private final JsonMethod method;
     private final MethodDescriptor<Q, A> descriptor;
     private final ServerMethodDefinition<Q, A> served;
     private final ServerStreamTracer tracer;
+    private final FairExecutor parsers;
     private final Attributes attributes;
     private final AtomicBoolean traced = new AtomicBoolean();
 
@@ -69,7 +75,13 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     /// Read, and not told yet.
     private @Nullable Q next;
 
-    /// The size of the JSON that `next` was read from.
+    /// Whether another thread is to parse the next request.
+    private boolean parsing;
+
+    /// The JSON that waits for that thread. It is dropped when the call ends, together with its claim.
+    private volatile @Nullable ByteString unparsed;
+
+    /// The size of the JSON of the next request.
     private int nextBytes;
 
     /// When the request of a stream that has begun must be complete. The transport times other bodies.
@@ -105,7 +117,9 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             JsonMethod method,
             ServerMethodDefinition<Q, A> served,
             ServerStreamTracer tracer,
+            FairExecutor parsers,
             @Nullable String namedTenant) {
+        this.parsers = parsers;
         this.exchange = exchange;
         this.method = method;
         this.served = served;
@@ -132,7 +146,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             HttpExchange exchange,
             JsonMethod method,
             ServerMethodDefinition<Q, A> served,
-            ServerStreamTracer.Factory tracers) {
+            ServerStreamTracer.Factory tracers,
+            FairExecutor parsers) {
         CallHeaders headers;
         try {
             headers = CallHeaders.of(exchange.headers());
@@ -149,6 +164,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                         method,
                         served,
                         tracers.newServerStreamTracer(name, metadata),
+                        parsers,
                         metadata.get(TenantAdmission.TENANT));
         exchange.watch(call.new Client());
         if (headers.timeout() != null) {
@@ -178,7 +194,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             told.onMessage(request);
         }
         telling = false;
-        if (!isOpen() || halfClosed || !claimMemory() || next != null) {
+        if (!isOpen() || halfClosed || !claimMemory() || next != null || parsing) {
             return;
         }
         if (values.isComplete()) {
@@ -211,7 +227,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                             RequestBody.tooLargeText(limits().bodyBytes())));
             return false;
         }
-        long bytes = values.heldBytes() + (next == null ? 0 : nextBytes);
+        long bytes = values.heldBytes() + (next != null || parsing ? nextBytes : 0);
         Status full = memory.resize(bytes > UNCLAIMED_BYTES_MAX ? bytes : 0);
         if (full != null) {
             refuse(JsonStatus.http(full.getCode()), full);
@@ -219,10 +235,9 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         return full == null;
     }
 
-    @SuppressWarnings("unchecked") // parsed by the method's own marshaller
     private boolean hasNext() {
-        if (next != null) {
-            return true;
+        if (next != null || parsing) {
+            return next != null;
         }
         ByteString value = method.streamsRequests() ? values.next() : onlyValue();
         if (value == null) {
@@ -230,30 +245,72 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         }
         deadline.clear();
         first = false;
-        try {
-            next = (Q) method.parse(served, value, limits().jsonChars());
-            nextBytes = value.size();
-            meterExcess(
-                    nextBytes
-                            - (next instanceof MessageLite parsed
-                                    ? 2L * parsed.getSerializedSize()
-                                    : 0));
-            return true;
-        } catch (InvalidProtocolBufferException e) {
-            meterExcess(value.size());
-            Status status = JsonStatus.unparsable(e);
-            refuse(JsonStatus.http(status.getCode()), status);
-            return false;
+        nextBytes = value.size();
+        if (nextBytes <= PARSED_ON_LOOP_BYTES_MAX) {
+            accept(parse(value));
+        } else {
+            parsing = true;
+            unparsed = value;
+            Tenant tenant = tenant();
+            parsers.of(tenant == null ? 0 : tenant.keyspace()).execute(this::parseOffLoop);
         }
+        return next != null;
+    }
+
+    /// Returns the request, or the status to refuse it with. Runs on any thread.
+    private Object parse(ByteString value) {
+        try {
+            return method.parse(served, value, limits().jsonChars());
+        } catch (InvalidProtocolBufferException e) {
+            return JsonStatus.unparsable(e);
+        } catch (RuntimeException e) {
+            LOG.warn("a request of {} could not be parsed", method.name(), e);
+            return Status.INTERNAL.withDescription("lattice: the request could not be parsed");
+        }
+    }
+
+    private void parseOffLoop() {
+        ByteString value = unparsed;
+        unparsed = null;
+        if (value == null) {
+            return;
+        }
+        Object result = parse(value);
+        later(() -> {
+            parsing = false;
+            accept(result);
+            tell();
+        });
+    }
+
+    /// Takes the result of [#parse].
+    @SuppressWarnings("unchecked") // parsed by the method's own marshaller
+    private void accept(Object result) {
+        meterExcess(
+                nextBytes
+                        - (result instanceof MessageLite parsed
+                                ? 2L * parsed.getSerializedSize()
+                                : 0));
+        if (!isOpen()) {
+            return;
+        }
+        if (result instanceof Status refusal) {
+            refuse(JsonStatus.http(refusal.getCode()), refusal);
+        } else {
+            next = (Q) result;
+        }
+    }
+
+    private @Nullable Tenant tenant() {
+        Function<@Nullable String, @Nullable Tenant> tenants =
+                attributes.get(TenantAdmission.TENANT_OF);
+        return tenants == null ? null : tenants.apply(namedTenant);
     }
 
     /// Counts JSON that did not become part of a message, such as unknown fields, against the
     /// tenant's rate of bytes. The message itself is counted as one of gRPC is.
     private void meterExcess(long bytes) {
-        Function<@Nullable String, @Nullable Tenant> tenants =
-                attributes.get(TenantAdmission.TENANT_OF);
-        Tenant tenant =
-                bytes > UNCLAIMED_BYTES_MAX && tenants != null ? tenants.apply(namedTenant) : null;
+        Tenant tenant = bytes > UNCLAIMED_BYTES_MAX ? tenant() : null;
         if (tenant != null) {
             tenant.meter().used((int) bytes);
         }
@@ -306,6 +363,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         timeout.clear();
         ended = true;
         next = null;
+        unparsed = null;
         values.clear();
         memory.release();
     }

@@ -11,6 +11,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
+import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.json.JsonMethod;
 import io.netty.handler.codec.http.HttpMethod;
 import java.util.ArrayList;
@@ -29,6 +30,9 @@ final class JsonGateway {
     /// Where the paths were in an early etcd.
     private static final String OLD_PREFIX = "/v3beta/";
 
+    private static final int PARSERS_PER_TENANT =
+            Math.ceilDiv(Runtime.getRuntime().availableProcessors(), 2);
+
     private static final HttpReply UNKNOWN =
             JsonStatus.reply(Status.NOT_FOUND.withDescription("Not Found"));
     private static final HttpReply NOT_POST =
@@ -38,6 +42,14 @@ final class JsonGateway {
     private final Supplier<Map<String, JsonMethod>> methods;
 
     private final ServerStreamTracer.Factory tracers;
+
+    /// Parses large requests, on threads that end when none is waiting. The request memory bounds the queue.
+    private final FairExecutor parsers =
+            new FairExecutor(
+                    task -> Thread.ofPlatform().name("lattice-json").daemon().start(task),
+                    PARSERS_PER_TENANT + 1,
+                    PARSERS_PER_TENANT,
+                    Integer.MAX_VALUE);
 
     /// @param served the services of this node, with all that stands before them
     /// @param tracers is told of every call
@@ -131,6 +143,6 @@ final class JsonGateway {
                                     "Method not found: " + method.name())));
             return;
         }
-        JsonCall.start(exchange, method, served, tracers);
+        JsonCall.start(exchange, method, served, tracers, parsers);
     }
 }

@@ -15,6 +15,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.admission.RefusedMessage;
 import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.proto.etcdserverpb.TxnRequest;
@@ -92,10 +93,7 @@ public final class CheckedRequests {
                                         (ServerCall<Q, R>) (ServerCall<?, R>) call, headers)));
     }
 
-    /// Stands for a request that was refused.
-    private record Refused(Status status) {}
-
-    /// Parses a request, or makes a [Refused] of it.
+    /// Parses a request, or makes a [RefusedMessage] of it.
     private static final class Requests<Q> implements MethodDescriptor.Marshaller<Object> {
         private final MethodDescriptor.Marshaller<Q> plain;
         private final Message prototype;
@@ -123,24 +121,31 @@ public final class CheckedRequests {
 
         @Override
         public Object parse(InputStream stream) {
+            // It is not known how far a compressed message was inflated when it fails.
+            int bytes = messageBytesMax;
             try {
-                return stream instanceof KnownLength ? parseKnown(stream) : parseCompressed(stream);
+                if (!(stream instanceof KnownLength)) {
+                    return parseCompressed(stream);
+                }
+                bytes = stream.available();
+                return parseKnown(stream, bytes);
             } catch (IOException e) {
-                return new Refused(unreadable(e));
+                return new RefusedMessage(unreadable(e), bytes);
             } catch (StatusRuntimeException e) {
-                return new Refused(
+                return new RefusedMessage(
                         e.getStatus().getCode() == Status.Code.INTERNAL
                                 ? unreadable(e.getCause() == null ? e : e.getCause())
-                                : e.getStatus());
+                                : e.getStatus(),
+                        bytes);
             }
         }
 
-        private Object parseKnown(InputStream stream) throws IOException {
-            int size = stream.available();
+        private Object parseKnown(InputStream stream, int size) throws IOException {
             if (size > messageBytesMax) {
                 return tooLarge(
                         "grpc: received message larger than max (%d vs. %d)"
-                                .formatted(size, messageBytesMax));
+                                .formatted(size, messageBytesMax),
+                        size);
             }
             byte[] encoded = new byte[size];
             ByteStreams.readFully(stream, encoded);
@@ -152,7 +157,8 @@ public final class CheckedRequests {
             return encoded.length > messageBytesMax
                     ? tooLarge(
                             "grpc: received message after decompression larger than max "
-                                    + messageBytesMax)
+                                    + messageBytesMax,
+                            encoded.length)
                     : decode(encoded);
         }
 
@@ -166,15 +172,16 @@ public final class CheckedRequests {
             if (elements > elementsMax) {
                 return tooLarge(
                         "lattice: request is too large: found %d elements, allowed %d (limits.request_bytes)"
-                                .formatted(elements, elementsMax));
+                                .formatted(elements, elementsMax),
+                        encoded.length);
             }
             CodedInputStream in = CodedInputStream.newInstance(encoded);
             in.setRecursionLimit(DEPTH_MAX);
             return parser.parseFrom(in);
         }
 
-        private static Refused tooLarge(String text) {
-            return new Refused(Status.RESOURCE_EXHAUSTED.withDescription(text));
+        private static RefusedMessage tooLarge(String text, int bytes) {
+            return new RefusedMessage(Status.RESOURCE_EXHAUSTED.withDescription(text), bytes);
         }
 
         private Status unreadable(Throwable cause) {
@@ -203,7 +210,9 @@ public final class CheckedRequests {
                 return;
             }
             Status refusal =
-                    message instanceof Refused(Status status) ? status : claim((Message) message);
+                    message instanceof RefusedMessage(Status status, int _)
+                            ? status
+                            : claim((Message) message);
             if (refusal == null) {
                 service.onMessage((Q) message);
             } else {

@@ -6,6 +6,7 @@ import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.lattice.gateway.admission.RefusedMessage;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.TenantMeter;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
@@ -99,6 +100,9 @@ final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
                 } else {
                     current.countMessage(
                             message instanceof MessageLite whole ? whole.getSerializedSize() : 0);
+                }
+                if (message instanceof RefusedMessage refused) {
+                    current.used(refused.bytes());
                 }
             }
             super.onMessage(message);

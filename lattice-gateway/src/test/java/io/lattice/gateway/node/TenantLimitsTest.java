@@ -73,6 +73,10 @@ import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.proto.v3lockpb.LockRequest;
 import io.lattice.proto.v3lockpb.LockResponse;
 import io.lattice.proto.v3lockpb.UnlockRequest;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,6 +86,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -123,6 +128,8 @@ final class TenantLimitsTest {
             response_bytes_max = 4194304
             [tenants.tenant.rate]
             qps_limit = 20
+            [tenants.tenant.bytes]
+            bytes_limit = 10000
             [tenants.tenant.space]
             backend_quota_bytes = 1048576
             [tenants.tenant.revoked]
@@ -553,6 +560,41 @@ final class TenantLimitsTest {
         }
         assertThat(created.unread()).isLessThan(1_200);
         assertThat(renewed.unread()).isLessThan(1_900);
+    }
+
+    @Test
+    void aRequestThatIsTooLargeCountsAgainstTheRateOfBytes() {
+        Channel tenant = tenant("bytes");
+
+        assertRefused(outcome(() -> put(tenant, "large", 3 << 20)), "larger than max");
+
+        assertRefused(outcome(() -> count(tenant)), "etcdserver: too many requests");
+    }
+
+    @Test
+    void largeAndSmallRequestsOfAJsonStreamAreServedInTheirOrder() throws Exception {
+        String create =
+                "{\"create_request\":{\"key\":\"aw==\",\"watch_id\":%d},\"unknown\":\"%s\"}";
+        String body =
+                IntStream.rangeClosed(1, 4)
+                        .mapToObj(id -> create.formatted(id, "x".repeat(id % 2 * 100_000)))
+                        .collect(Collectors.joining());
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create("http://127.0.0.1:%d/v3/watch".formatted(port)))
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .POST(HttpRequest.BodyPublishers.ofString(body))
+                        .build();
+
+        try (HttpClient client = HttpClient.newHttpClient();
+                Stream<String> lines =
+                        client.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
+            assertThat(
+                            lines.limit(4)
+                                    .map(line ->
+                                            line.replaceAll(".*\"watch_id\":\"(\\d)\".*", "$1"))
+                                    .toList())
+                    .containsExactly("1", "2", "3", "4");
+        }
     }
 
     @Test
