@@ -17,7 +17,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.StatusProto;
+import io.grpc.protobuf.ProtoUtils;
 import io.lattice.gateway.wire.LongMessage;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
@@ -60,6 +60,13 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
 
     private static final Attributes.Key<Connection> CONNECTION =
             Attributes.Key.create("lattice-connection");
+
+    private static final Metadata.Key<com.google.rpc.Status> STATUS_DETAILS =
+            Metadata.Key.of(
+                    "grpc-status-details-bin",
+                    ProtoUtils.metadataMarshaller(com.google.rpc.Status.getDefaultInstance()));
+
+    private static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
 
     /// Asked by what has no tenant.
     private static final String HEALTH_SERVICE = "grpc.health.v1.Health";
@@ -188,7 +195,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         if (counts) {
             long waitNanos = meter.admit(0);
             if (waitNanos > 0) {
-                return refuse(call, overQuota(tenant, waitNanos));
+                return refuseOverQuota(call, tenant, waitNanos);
             }
         }
         boolean countsBytes =
@@ -290,8 +297,10 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return new ServerCall.Listener<>() {};
     }
 
-    /// Clients match etcd's exact text, so the time to wait and the keys are in the details.
-    private static StatusRuntimeException overQuota(Tenant tenant, long waitNanos) {
+    /// Clients match etcd's exact text, so the time to wait and the keys are in the details. No
+    /// exception is made, because its stack trace would cost more than the rest of the refusal.
+    private static <Q> ServerCall.Listener<Q> refuseOverQuota(
+            ServerCall<Q, ?> call, Tenant tenant, long waitNanos) {
         QuotaFailure.Violation.Builder rate =
                 QuotaFailure.Violation.newBuilder()
                         .setSubject("tenant:" + tenant.name())
@@ -305,13 +314,17 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                         .setSeconds(TimeUnit.NANOSECONDS.toSeconds(waitNanos))
                         .setNanos((int) (waitNanos % TimeUnit.SECONDS.toNanos(1)))
                         .build();
-        return StatusProto.toStatusRuntimeException(
+        Metadata trailers = new Metadata();
+        trailers.put(
+                STATUS_DETAILS,
                 com.google.rpc.Status.newBuilder()
                         .setCode(Status.Code.RESOURCE_EXHAUSTED.value())
-                        .setMessage("etcdserver: too many requests")
+                        .setMessage(TOO_MANY_REQUESTS)
                         .addDetails(Any.pack(RetryInfo.newBuilder().setRetryDelay(delay).build()))
                         .addDetails(Any.pack(QuotaFailure.newBuilder().addViolations(rate).build()))
                         .build());
+        call.close(Status.RESOURCE_EXHAUSTED.withDescription(TOO_MANY_REQUESTS), trailers);
+        return new ServerCall.Listener<>() {};
     }
 
     /// Counts the bytes of responses.

@@ -62,10 +62,12 @@ final class GrpcTransport {
 
     /// Ends the entrance: puts gRPC's HTTP/2 into its place, and what the entrance has read goes there.
     ///
+    /// @param first stands before gRPC's HTTP/2, and sees all that it reads
     /// @param session of TLS; null for plain text
     /// @param control for the calls, see [StreamControl#OF_CALL]
     static void toGrpc(
             ChannelHandlerContext entrance,
+            ChannelHandler first,
             GrpcHttp2ConnectionHandler grpc,
             @Nullable SSLSession session,
             Supplier<StreamControl> control) {
@@ -87,7 +89,8 @@ final class GrpcTransport {
                 .addAfter(
                         entrance.name(),
                         null,
-                        InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
+                        InternalProtocolNegotiators.grpcNegotiationHandler(grpc))
+                .addAfter(entrance.name(), null, first);
         // Before what was read: the event puts the HTTP/2 handler in, which has to be there for it.
         entrance.fireUserEventTriggered(event);
         entrance.pipeline().remove(entrance.handler());

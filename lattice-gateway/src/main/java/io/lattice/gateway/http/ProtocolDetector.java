@@ -125,7 +125,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         Http2Requests requests = Http2Requests.install(port, grpc, session);
         UnaryCalls.install(port.fastPath(), grpc);
         ctx.pipeline().addBefore(ctx.name(), null, new PingAnswers(grpc.connection()));
-        GrpcTransport.toGrpc(ctx, grpc, session, requests::controlOfCall);
+        GrpcTransport.toGrpc(
+                ctx, new FairReads(System::nanoTime), grpc, session, requests::controlOfCall);
     }
 
     private @Nullable SSLSession session() {
