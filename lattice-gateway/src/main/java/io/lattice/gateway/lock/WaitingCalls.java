@@ -109,7 +109,6 @@ public final class WaitingCalls {
                                                 run(client, steps);
                                             } finally {
                                                 running.remove(Thread.currentThread());
-                                                client.place().release();
                                             }
                                         }));
         call.setOnCancelHandler(thread::interrupt);
@@ -123,7 +122,12 @@ public final class WaitingCalls {
 
     private <T> void run(Client<T> client, Steps<T> steps) {
         try {
-            steps.run(calls, client);
+            try {
+                steps.run(calls, client);
+            } finally {
+                // Before the call ends: the client's next call may need the place.
+                client.place().release();
+            }
             client.observer().onCompleted();
         } catch (InterruptedException e) {
             LOG.trace("a waiting call ended with its client or the node", e);
