@@ -79,7 +79,8 @@ class KilledWhileJoiningTest {
     void aNodeThatLosesItsDiskAgainWhileItIsTakenInIsTakenInTheNextTime() throws Exception {
         nodes.stop(nodes.get("n3"));
         loseDisk();
-        try (LogLines lines = LogLines.of(Membership.class.getPackage())) {
+        // Not the whole package: the joiner must be able to log while the action waits for its end.
+        try (LogLines lines = LogLines.of("io.lattice.gateway.raft.member.MembershipChanges")) {
             CompletableFuture<TestNode.Beginning> first = new CompletableFuture<>();
             // Its leader is about to add it.
             lines.whenOne(ofOurs("changing the members"), () -> kill(first.join()));

@@ -37,8 +37,9 @@ class RoleChangeTest {
     private List<PeerAddress> voters = addresses.subList(0, 1);
     private List<PeerAddress> listeners = List.of();
     private final TestNodes nodes =
-            new TestNodes(
-                    nodeId -> TestNode.settings(root.resolve(nodeId), nodeId, voters, listeners));
+            new TestNodes(nodeId ->
+                    TestNode.settings(root.resolve(nodeId), nodeId, voters, listeners)
+                            .withLongElectionTimeouts());
 
     @AfterEach
     void stopAll() {

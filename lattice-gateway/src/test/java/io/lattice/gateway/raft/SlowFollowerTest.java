@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,8 +53,9 @@ class SlowFollowerTest {
         List<PeerAddress> listening = new ArrayList<>(addresses.subList(0, 2));
         listening.add(behindLink);
         return new TestNode.Plan(
-                TestNode.settings(root.resolve(nodeId), nodeId, listening).raft(),
-                TestNode.settings(root.resolve(nodeId), nodeId, addresses).group());
+                        TestNode.settings(root.resolve(nodeId), nodeId, listening).raft(),
+                        TestNode.settings(root.resolve(nodeId), nodeId, addresses).group())
+                .withLongElectionTimeouts();
     }
 
     @BeforeEach
@@ -196,6 +198,14 @@ class SlowFollowerTest {
         Follower stalled = slowAsTheLeaderSeesIt();
         assertThat((stalled.nextIndex() - stalled.matchIndex() - 1) * VALUE_BYTES)
                 .isLessThan(3 << 20);
+        long stalledNanos = System.nanoTime();
+        await("heartbeats are answered while the entries wait")
+                .atMost(LIMIT)
+                .until(() -> {
+                    long stalledMs =
+                            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stalledNanos);
+                    return slowAsTheLeaderSeesIt().heardMs() < stalledMs;
+                });
         await().atMost(LIMIT).until(() -> cachedSegments(leader) <= 2);
         link.resume();
         awaitCaughtUp();

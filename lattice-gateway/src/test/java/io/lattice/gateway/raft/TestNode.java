@@ -125,6 +125,27 @@ public final class TestNode implements AutoCloseable {
                             durability));
         }
 
+        /// The same with election timeouts that a busy machine does not reach.
+        Plan withLongElectionTimeouts() {
+            RatisSettings ratis = raft.ratis();
+            return new Plan(
+                    new RaftSettings(
+                            raft.node(),
+                            new RatisSettings(
+                                    ratis.alone(),
+                                    ratis.bindHost(),
+                                    ratis.bindPort(),
+                                    ratis.moreBinds(),
+                                    Duration.ofSeconds(2),
+                                    Duration.ofSeconds(4),
+                                    ratis.segmentSizeBytes(),
+                                    ratis.logRetainedEntries(),
+                                    ratis.syncPause()),
+                            raft.writes(),
+                            raft.tls()),
+                    group);
+        }
+
         /// Where the group's state is.
         Path store() {
             return group.storeDirectory(raft.node().dataDirectory());
