@@ -28,6 +28,7 @@ final class FairReads extends ChannelDuplexHandler {
     private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>(2);
     private boolean inTurn;
     private long turnStartNanos;
+    private int turnFrames;
     private boolean paused;
 
     /// Bytes up to the beginning of the next frame, once the current frame's length is known.
@@ -57,17 +58,17 @@ final class FairReads extends ChannelDuplexHandler {
     private void deliver(ChannelHandlerContext ctx) {
         if (!inTurn) {
             inTurn = true;
+            turnFrames = 0;
             turnStartNanos = clock.getAsLong();
         }
         while (!waiting.isEmpty()) {
             ByteBuf first = waiting.getFirst();
             int bytes = nextSliceBytes(first);
-            if (bytes == first.readableBytes()) {
-                ctx.fireChannelRead(waiting.removeFirst());
-                continue;
-            }
-            ctx.fireChannelRead(first.readRetainedSlice(bytes));
-            if (clock.getAsLong() - turnStartNanos >= TURN_NANOS) {
+            ctx.fireChannelRead(
+                    bytes == first.readableBytes()
+                            ? waiting.removeFirst()
+                            : first.readRetainedSlice(bytes));
+            if (turnFrames >= SLICE_FRAMES && clock.getAsLong() - turnStartNanos >= TURN_NANOS) {
                 pause(ctx);
                 return;
             }
@@ -93,6 +94,7 @@ final class FairReads extends ChannelDuplexHandler {
                 }
             }
         }
+        turnFrames += frames;
         return at - bytes.readerIndex();
     }
 

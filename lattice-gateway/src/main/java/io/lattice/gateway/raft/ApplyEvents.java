@@ -3,6 +3,7 @@ package io.lattice.gateway.raft;
 import io.lattice.gateway.observability.DurationHistogram;
 import io.lattice.gateway.raft.log.DelayedSync;
 import io.lattice.gateway.raft.read.ApplyWait;
+import io.lattice.gateway.raft.read.ReadIndex;
 import io.lattice.gateway.raft.write.Proposer;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.statemachine.apply.LogPosition;
@@ -27,6 +28,7 @@ final class ApplyEvents implements ApplyListener {
 
     private final String group;
     private final Proposer proposer;
+    private final ReadIndex readIndex;
     private final ApplyWait gate;
     private final DelayedSync log;
     private final BiConsumer<String, Throwable> fatal;
@@ -42,11 +44,13 @@ final class ApplyEvents implements ApplyListener {
     ApplyEvents(
             String group,
             Proposer proposer,
+            ReadIndex readIndex,
             ApplyWait gate,
             DelayedSync log,
             BiConsumer<String, Throwable> fatal) {
         this.group = group;
         this.proposer = proposer;
+        this.readIndex = readIndex;
         this.gate = gate;
         this.log = log;
         this.fatal = fatal;
@@ -123,6 +127,7 @@ final class ApplyEvents implements ApplyListener {
     @Override
     public void logSyncing(long last) throws IOException {
         log.flushing(last);
+        readIndex.recordCommitIndex();
     }
 
     @Override

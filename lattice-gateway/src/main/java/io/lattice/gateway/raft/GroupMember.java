@@ -130,7 +130,7 @@ public final class GroupMember {
         ReadIndex readIndex = new ReadIndex(view, members, gate, pauses);
         appenders.beforeCommit(readIndex::recordCommitIndex);
         ApplyEvents applications =
-                new ApplyEvents(group.name(), proposer, gate, log.syncs(), host.fatal());
+                new ApplyEvents(group.name(), proposer, readIndex, gate, log.syncs(), host.fatal());
         this.stateMachine =
                 new LatticeStateMachine(
                         group.storeDirectory(settings.dataDirectory()),
@@ -261,7 +261,7 @@ public final class GroupMember {
     ///
     /// @return false if this node turned out to be no member, so that the group has to be opened again
     boolean open() throws IOException, InterruptedException {
-        if (giveUpIfGone()) {
+        if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty()) && giveUpIfGone()) {
             return false;
         }
         openDivision();
@@ -284,15 +284,14 @@ public final class GroupMember {
             return false;
         }
         openDivision();
-        return true;
+        // A node that was never admitted knows no voter that could confirm its removal.
+        return !view.voters().current().isEmpty();
     }
 
     /// Puts log and store aside if a leader confirms that this node is out of the group, and returns
     /// whether it did.
     private boolean giveUpIfGone() throws IOException, InterruptedException {
-        if (!opening.mayBeGone(log.wasPresent(), !log.found().isEmpty())) {
-            return false;
-        }
+
         OptionalLong goneFrom = opening.goneFrom();
         if (goneFrom.isPresent()) {
             leaving.giveUp(group, goneFrom.getAsLong());
@@ -457,7 +456,6 @@ public final class GroupMember {
 
     /// The leader's log has grown here, on disk.
     void stored() {
-        node.readIndex().recordCommitIndex();
         calls.stored();
     }
 

@@ -76,6 +76,20 @@ class FairReadsTest {
     }
 
     @Test
+    void aBurstOfSmallBuffersIsInterruptedToo() {
+        nanosPerSlice = FairReads.TURN_NANOS;
+        ByteBuf sent = connection(100);
+
+        while (sent.isReadable()) {
+            channel.pipeline()
+                    .fireChannelRead(
+                            sent.readRetainedSlice(Math.min(FRAME_BYTES, sent.readableBytes())));
+        }
+
+        assertThat(slices).hasSize(FairReads.SLICE_FRAMES);
+    }
+
+    @Test
     void framesThatWaitAreReleasedWhenTheConnectionEnds() {
         nanosPerSlice = FairReads.TURN_NANOS;
         ByteBuf sent = connection(1_000);

@@ -187,7 +187,9 @@ public final class GroupOpener {
                                         settings.walDirectory(),
                                         settings.dataDirectory()));
             }
-            if (gone.get().removed()) {
+            // The leader does not say so if a new member has taken the node id of one that was
+            // leaving.
+            if (gone.get().removed() || (left.fixed() && addressOf(settings.nodeId()) == null)) {
                 throw new DirectoryException(
                         "%s was removed from the cluster (etcdctl member remove): to add it again as a new member, move %s and %s aside"
                                 .formatted(

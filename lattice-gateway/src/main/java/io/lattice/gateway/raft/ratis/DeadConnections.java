@@ -56,6 +56,9 @@ final class DeadConnections {
     /// The slowest link that is not mistaken for a dead one, in bytes for each millisecond.
     private static final long SLOW_LINK_BYTES_PER_MS = 128;
 
+    /// Limits that allowance, because a dead connection fills the windows of all groups.
+    private static final long TRANSFER_MS_MAX = TimeUnit.SECONDS.toMillis(30);
+
     private static final PeerRequest QUESTION =
             PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()).build();
 
@@ -135,7 +138,10 @@ final class DeadConnections {
         CompletableFuture<Boolean> data =
                 isAnswered(
                         channels.openForData(id),
-                        answerMsMax + bytesInFlight(id) / SLOW_LINK_BYTES_PER_MS);
+                        answerMsMax
+                                + Math.min(
+                                        bytesInFlight(id) / SLOW_LINK_BYTES_PER_MS,
+                                        TRANSFER_MS_MAX));
         return isAnswered(channels.openForHeartbeats(id), answerMsMax)
                 .thenCompose(
                         answered -> answered ? data : CompletableFuture.completedFuture(false));
