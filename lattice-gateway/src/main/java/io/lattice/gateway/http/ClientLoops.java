@@ -1,9 +1,14 @@
 package io.lattice.gateway.http;
 
 import io.grpc.netty.NettyServerBuilder;
+import io.lattice.gateway.connections.ConnectionCount;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -19,7 +24,9 @@ import java.util.concurrent.ThreadFactory;
 /// @param acceptor takes connections, also while the others wait
 record ClientLoops(EventLoopGroup acceptor, EventLoopGroup connections) {
     /// Has the listener use loops of its own, to be shut down once it has ended.
-    static ClientLoops install(NettyServerBuilder builder) {
+    ///
+    /// @param count admits the connections
+    static ClientLoops install(NettyServerBuilder builder, ConnectionCount count) {
         boolean epoll = Epoll.isAvailable();
         IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         ClientLoops loops =
@@ -28,8 +35,33 @@ record ClientLoops(EventLoopGroup acceptor, EventLoopGroup connections) {
                         new MultiThreadIoEventLoopGroup(threads("lattice-client-port"), io));
         builder.bossEventLoopGroup(loops.acceptor)
                 .workerEventLoopGroup(loops.connections)
-                .channelType(epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
+                .channelFactory(() -> {
+                    ServerChannel listener =
+                            epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+                    listener.pipeline().addFirst(new Admission(count));
+                    return listener;
+                });
         return loops;
+    }
+
+    /// Closes surplus connections on the thread that accepts them. In the queue of a busy event loop they
+    /// would use up the files that the log and the store need.
+    private static final class Admission extends ChannelInboundHandlerAdapter {
+        private final ConnectionCount count;
+
+        Admission(ConnectionCount count) {
+            this.count = count;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            if (message instanceof Channel accepted && !count.enter(accepted)) {
+                // It has no event loop yet.
+                accepted.unsafe().closeForcibly();
+            } else {
+                ctx.fireChannelRead(message);
+            }
+        }
     }
 
     private static ThreadFactory threads(String name) {

@@ -238,7 +238,7 @@ public final class ClientPort {
         allFilters.forEach(builder::addTransportFilter);
         GrpcTransport.install(
                 builder, tls != null, grpc -> new ProtocolDetector(connections, grpc));
-        ClientLoops loops = ClientLoops.install(builder);
+        ClientLoops loops = ClientLoops.install(builder, connections.count());
         try {
             return new ClientPort(builder.build().start(), connections, memory, loops);
         } catch (IOException e) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The first handler of a connection: counts it, does the TLS handshake, finds out which protocol the client speaks, and gives
+/// The first handler of a connection: does the TLS handshake, finds out which protocol the client speaks, and gives
 /// way to that protocol's handlers. On TLS the handshake agrees on the protocol; without an agreement, and on plain text, the
 /// first bytes tell: HTTP/2 begins with a preface that no HTTP/1.1 request can begin with.
 ///
@@ -41,10 +41,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        if (!port.count().enter(ctx.channel())) {
-            var _ = ctx.close();
-            return;
-        }
+
         ctx.channel().config().setAllocator(new RoomyAllocator(ctx.alloc()));
         ctx.pipeline().addFirst(ReadTime.HANDLER);
         PortTls material = port.listeners().tlsOf(ctx.channel());

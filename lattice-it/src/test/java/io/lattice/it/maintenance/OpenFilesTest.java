@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.FewFiles;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
@@ -12,6 +13,7 @@ import io.lattice.proto.etcdserverpb.PutRequest;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -41,6 +43,13 @@ class OpenFilesTest {
                 }
             }
 
+            Await.until(
+                    "both ports have refused connections",
+                    Duration.ofSeconds(60),
+                    () ->
+                            lattice.logTails().contains("client port: ")
+                                    && lattice.logTails().contains("Raft port: "),
+                    lattice::logTails);
             for (int i = 0; i < 100; i++) {
                 put(client);
             }
