@@ -2,18 +2,13 @@ package io.lattice.gateway.http;
 
 import io.grpc.netty.NettyServerBuilder;
 import io.lattice.gateway.connections.ConnectionCount;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.lattice.gateway.connections.CountedListeners;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.ThreadFactory;
 
@@ -27,41 +22,16 @@ record ClientLoops(EventLoopGroup acceptor, EventLoopGroup connections) {
     ///
     /// @param count admits the connections
     static ClientLoops install(NettyServerBuilder builder, ConnectionCount count) {
-        boolean epoll = Epoll.isAvailable();
-        IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+        IoHandlerFactory io =
+                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         ClientLoops loops =
                 new ClientLoops(
                         new MultiThreadIoEventLoopGroup(1, threads("lattice-client-accept"), io),
                         new MultiThreadIoEventLoopGroup(threads("lattice-client-port"), io));
         builder.bossEventLoopGroup(loops.acceptor)
                 .workerEventLoopGroup(loops.connections)
-                .channelFactory(() -> {
-                    ServerChannel listener =
-                            epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-                    listener.pipeline().addFirst(new Admission(count));
-                    return listener;
-                });
+                .channelFactory(new CountedListeners(count));
         return loops;
-    }
-
-    /// Closes surplus connections on the thread that accepts them. In the queue of a busy event loop they
-    /// would use up the files that the log and the store need.
-    private static final class Admission extends ChannelInboundHandlerAdapter {
-        private final ConnectionCount count;
-
-        Admission(ConnectionCount count) {
-            this.count = count;
-        }
-
-        @Override
-        public void channelRead(ChannelHandlerContext ctx, Object message) {
-            if (message instanceof Channel accepted && !count.enter(accepted)) {
-                // It has no event loop yet.
-                accepted.unsafe().closeForcibly();
-            } else {
-                ctx.fireChannelRead(message);
-            }
-        }
     }
 
     private static ThreadFactory threads(String name) {

@@ -61,9 +61,8 @@ class OpenFilesTest {
 
         assertThat(lattice.logTails())
                 .contains(
-                        "client port: ",
-                        "Raft port: ",
-                        "as many as the limit of open files allows");
+                        "client port: ", "Raft port: ", "as many as the limit of open files allows")
+                .doesNotContain("Too many open files");
     }
 
     /// The node may have closed it already.

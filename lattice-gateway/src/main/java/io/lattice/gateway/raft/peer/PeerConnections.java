@@ -3,7 +3,6 @@ package io.lattice.gateway.raft.peer;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
-import io.lattice.gateway.connections.ConnectionCount;
 import io.lattice.gateway.wire.ReportingAllocator;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,20 +11,18 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
-/// Begins the connections of the Raft port as gRPC would, but for those that are too many: they are closed at once.
+/// Begins the connections of the Raft port as gRPC would, with an allocator that reports when memory runs out.
 ///
 /// Runs on the event loops of the port.
 final class PeerConnections implements ProtocolNegotiator {
     private final ProtocolNegotiator grpc;
-    private final ConnectionCount count;
 
     /// @param tls null for plain text
-    PeerConnections(@Nullable SslContext tls, ConnectionCount count) {
+    PeerConnections(@Nullable SslContext tls) {
         this.grpc =
                 tls == null
                         ? InternalProtocolNegotiators.serverPlaintext()
                         : InternalProtocolNegotiators.serverTls(tls);
-        this.count = count;
     }
 
     @Override
@@ -35,7 +32,7 @@ final class PeerConnections implements ProtocolNegotiator {
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
-        return new Counted(grpc.newHandler(http2));
+        return new Entrance(grpc.newHandler(http2));
     }
 
     @Override
@@ -43,21 +40,18 @@ final class PeerConnections implements ProtocolNegotiator {
         grpc.close();
     }
 
-    private final class Counted extends ChannelInboundHandlerAdapter {
+    private static final class Entrance extends ChannelInboundHandlerAdapter {
         private final ChannelHandler next;
 
-        Counted(ChannelHandler next) {
+        Entrance(ChannelHandler next) {
             this.next = next;
         }
 
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
-            if (count.enter(ctx.channel())) {
-                ctx.channel().config().setAllocator(new ReportingAllocator(ctx.alloc()));
-                ctx.pipeline().replace(this, null, next);
-            } else {
-                var _ = ctx.close();
-            }
+
+            ctx.channel().config().setAllocator(new ReportingAllocator(ctx.alloc()));
+            ctx.pipeline().replace(this, null, next);
         }
     }
 }

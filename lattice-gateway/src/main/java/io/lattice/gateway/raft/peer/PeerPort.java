@@ -6,6 +6,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.netty.NettyServerBuilder;
 import io.lattice.gateway.connections.ConnectionCount;
+import io.lattice.gateway.connections.CountedListeners;
 import io.lattice.gateway.connections.OpenFiles;
 import java.net.InetSocketAddress;
 import java.util.EnumSet;
@@ -72,7 +73,8 @@ public record PeerPort(
                 new ConnectionCount(
                         "Raft port", OpenFiles.ofProcess().peers(), "the limit of open files");
         moreBinds.forEach(builder::addListenAddress);
-        return builder.protocolNegotiator(new PeerConnections(tls, count))
+        new CountedListeners(count).installOnSharedLoops(builder);
+        return builder.protocolNegotiator(new PeerConnections(tls))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .directExecutor()
                 .callExecutor(ASIDE)
