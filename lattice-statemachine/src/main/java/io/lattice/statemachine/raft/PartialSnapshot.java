@@ -123,7 +123,14 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
                 Files.delete(path);
                 throw new IOException(path + " differs from the leader's file and was deleted");
             }
-            file.getFD().sync();
+            try {
+                file.getFD().sync();
+            } catch (IOException e) {
+                // The next attempt would verify the cached data, and its fsync would not write
+                // them.
+                Files.delete(path);
+                throw e;
+            }
         }
     }
 

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
 /// - Ratis renames a segment when it begins the next, and deletes those that a checkpoint covers, without a sync of their folder: each of
 ///   these steps may be undone. It is done again.
 /// - Anything else that is missing or doesn't verify may have been acknowledged: the node refuses to start.
-/// - What was written but not synced is synced, since Ratis takes all that it reads back for durable.
+/// - What was written but not synced is synced, since Ratis takes all that it reads back for durable. The newest segment is
+///   written again for that: after a failed fsync, Linux still shows the data and counts them as clean, so another fsync does nothing.
 public final class LogRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
     private static final String OPEN = "log_inprogress_";
@@ -74,6 +75,9 @@ public final class LogRepair {
                     "the log in %s ends at entry %d, but had entry %d"
                             .formatted(current, extent.last(), known));
         }
+        if (!segments.isEmpty() && segments.getLast().open() && extent.last() > known) {
+            rewrite(segments.getLast().path());
+        }
         try (Stream<Path> files = Files.list(current)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 FileTrees.sync(file);
@@ -81,6 +85,18 @@ public final class LogRepair {
         }
         FileTrees.sync(current);
         return extent;
+    }
+
+    /// Replaces a segment by a synced copy. `Files.copy` might share the blocks that were never written.
+    private static void rewrite(Path segment) throws IOException {
+        Path copy = segment.resolveSibling("segment.tmp");
+        try {
+            Files.write(copy, Files.readAllBytes(segment));
+            FileTrees.sync(copy);
+            FileTrees.moveOver(copy, segment);
+        } finally {
+            Files.deleteIfExists(copy);
+        }
     }
 
     /// In the order of their entries; where two begin with the same one, the open one comes last.

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -102,6 +103,19 @@ class LogRepairTest {
 
         assertThat(Files.readAllBytes(segment)).isEqualTo(before);
         assertThat(readByRatis()).isEqualTo(entries);
+    }
+
+    /// A second fsync would not write what a failed one has left in the page cache.
+    @Test
+    void entriesThatAreNotKnownToBeOnDiskAreWrittenAgain() throws IOException {
+        byte[] before = write(List.of(entry(0, 40), entry(1, 300)));
+        Path original = Files.createLink(folder.resolve("original"), segment);
+
+        LogRepair.run(folder, -1);
+
+        assertThat(Files.isSameFile(segment, original)).isFalse();
+        assertThat(segment).hasBinaryContent(before);
+        assertThat(FileTrees.list(folder)).containsExactlyInAnyOrder(segment, original);
     }
 
     /// Its checksum was computed by Ratis' own class, for which the module `ratis` puts Java's.
