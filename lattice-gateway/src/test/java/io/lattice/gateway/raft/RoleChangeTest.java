@@ -145,6 +145,34 @@ class RoleChangeTest {
     }
 
     @Test
+    void aVoterKeepsItsVoteWhileTheMajorityWouldDependOnADeadOneThatIsLeaving() throws Exception {
+        configure(addresses.subList(0, 3), List.of());
+        nodes.start(voters);
+        TestNode leader = nodes.awaitLeader();
+        List<TestNode> others = nodes.all().stream().filter(node -> node != leader).toList();
+        String dead = others.getFirst().node().view().raftId();
+        nodes.stop(others.getFirst());
+        await().atMost(LIMIT)
+                .until(() ->
+                        leader.member().appenders().followers().stream()
+                                .anyMatch(follower ->
+                                        follower.raftId().equals(dead)
+                                                && follower.heardMs() > 5_000));
+
+        for (int i = 0; i < 20; i++) {
+            leader.put("meanwhile", Integer.toString(i));
+            leader.member()
+                    .reconcile(
+                            List.of(leader.settings().nodeId()),
+                            List.of(others.getLast().settings().nodeId()),
+                            false);
+        }
+
+        assertThat(leader.put("after", "1")).isPositive();
+        nodes.assertNothingFatal();
+    }
+
+    @Test
     void aDemotionThatIsNotCommittedLeavesTheOthersAbleToElect() throws Exception {
         configure(addresses, List.of());
         nodes.start(addresses);

@@ -126,7 +126,7 @@ public final class Leadership implements AutoCloseable {
     public Set<String> keepUp() {
         long committed = view.committedIndex();
         Set<String> current =
-                heard().filter(f -> f.matchIndex() >= committed - LAG_ENTRIES_MAX)
+                heard().filter(f -> f.matchIndex() >= Math.max(0, committed - LAG_ENTRIES_MAX))
                         .map(Follower::raftId)
                         .collect(Collectors.toCollection(HashSet::new));
         current.add(view.raftId());

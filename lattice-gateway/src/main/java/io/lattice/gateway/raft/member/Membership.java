@@ -174,9 +174,19 @@ public final class Membership {
                     .filter(p -> !staying.contains(p.getId().toString()))
                     .filter(p -> !p.getId().toString().equals(view.raftId()))
                     .filter(p -> listeners.contains(MemberSet.nodeOf(p)) || isLeavingOrDead(p))
+                    .filter(p -> isMajorityWithout(p, current, keepUp))
                     .findFirst()
                     .ifPresent(voter -> changes.changeRole(configuration, voter, true));
         }
+    }
+
+    /// Returns whether a majority of the other voters keeps up. Those that are leaving count too: they
+    /// stay voters for now, and may be dead.
+    private static boolean isMajorityWithout(
+            RaftPeer voter, MemberSet current, Set<String> keepUp) {
+        List<RaftPeer> others = current.without(voter).voters();
+        return others.stream().filter(p -> keepUp.contains(p.getId().toString())).count()
+                > others.size() / 2;
     }
 
     /// Updates the addresses of the members if this node leads.
