@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +43,9 @@ public final class ConnectionCount {
     public boolean enter(Channel channel) {
         if (open.incrementAndGet() > max) {
             open.decrementAndGet();
-            refused(channel, "%d connections are open, as many as %s allows".formatted(max, bound));
+            refused(
+                    channel,
+                    () -> "%d connections are open, as many as %s allows".formatted(max, bound));
             return false;
         }
         channel.closeFuture().addListener(closed -> open.decrementAndGet());
@@ -68,8 +71,9 @@ public final class ConnectionCount {
         } else {
             refused(
                     channel,
-                    "%d connections are open for %s, the allowed share of the %d that %s allows"
-                            .formatted(held, owner, max, bound));
+                    () ->
+                            "%d connections are open for %s, the allowed share of the %d that %s allows"
+                                    .formatted(held, owner, max, bound));
         }
         return allowed;
     }
@@ -78,7 +82,7 @@ public final class ConnectionCount {
         byOwner.computeIfPresent(owner, (_, held) -> held == 1 ? null : held - 1);
     }
 
-    private void refused(Channel channel, String reason) {
+    private void refused(Channel channel, Supplier<String> reason) {
         refused.incrementAndGet();
         long now = System.nanoTime();
         long before = reportedNanos.get();
@@ -86,7 +90,7 @@ public final class ConnectionCount {
             LOG.warn(
                     "{}: {}: {} more were closed at once, the last from {}",
                     port,
-                    reason,
+                    reason.get(),
                     refused.getAndSet(0),
                     channel.remoteAddress());
         }

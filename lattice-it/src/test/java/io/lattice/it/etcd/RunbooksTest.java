@@ -3,13 +3,16 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.MemberList;
+import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,9 +101,7 @@ class RunbooksTest {
 
         for (int member = 0; member < 2; member++) {
             String url = members.peer("https", member);
-            // The members dial the new URL at once, so the response may not arrive.
-            members.etcdctl(1 - member)
-                    .run("member", "update", members.id(member), "--peer-urls=" + url);
+            updatePeerUrl(member, url);
             String[] options =
                     Stream.concat(
                                     Stream.of(files),
@@ -116,6 +117,27 @@ class RunbooksTest {
         }
         assertThat(members.await(0, "member", "list"))
                 .contains(members.peer("https", 0), members.peer("https", 1));
+    }
+
+    /// The members dial the new URL at once, so the response may not arrive. A member's list shows
+    /// whether the change was made; the request is repeated if an election has dropped it.
+    private void updatePeerUrl(int member, String url) {
+        String id = members.id(member);
+        Await.until(
+                "a member lists " + url,
+                Duration.ofMinutes(2),
+                () ->
+                        members.etcdctl(1 - member)
+                                                .run("member", "update", id, "--peer-urls=" + url)
+                                                .exit()
+                                        == 0
+                                || IntStream.range(0, 2)
+                                        .anyMatch(asked ->
+                                                members.etcdctl(asked)
+                                                        .run("member", "list", "--consistency=s")
+                                                        .out()
+                                                        .contains(url)),
+                members::logTails);
     }
 
     @Test

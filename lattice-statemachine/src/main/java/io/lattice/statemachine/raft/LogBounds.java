@@ -38,11 +38,6 @@ public record LogBounds(long checkpointEntries, long retainedEntries, IntSupplie
 
     private static final Pattern SEGMENT = Pattern.compile("log_(?:(\\d+)-(\\d+)|inprogress_\\d+)");
 
-    /// Creates the bounds of a process with one group.
-    public LogBounds(long checkpointEntries, long retainedEntries) {
-        this(checkpointEntries, retainedEntries, () -> 1);
-    }
-
     /// A file of the log that is written no more.
     private record Closed(long last, long bytes) {}
 

@@ -3,6 +3,7 @@ package io.lattice.statemachine.storage;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -47,9 +48,18 @@ public final class FileTrees {
     /// Replaces a file, so that a crash leaves the content from before or this one.
     public static void replace(Path file, String content) throws IOException {
         Path scratch = file.resolveSibling(file.getFileName() + ".tmp");
-        Files.writeString(scratch, content);
-        sync(scratch);
-        moveOver(scratch, file);
+        replace(file, content.getBytes(StandardCharsets.UTF_8), scratch);
+    }
+
+    /// Replaces a file in the same way, through the given temporary file in the same folder.
+    public static void replace(Path file, byte[] content, Path scratch) throws IOException {
+        try {
+            Files.write(scratch, content);
+            sync(scratch);
+            moveOver(scratch, file);
+        } finally {
+            Files.deleteIfExists(scratch);
+        }
     }
 
     /// Moves a synced file over another one in the same folder, in one step that survives a power loss.

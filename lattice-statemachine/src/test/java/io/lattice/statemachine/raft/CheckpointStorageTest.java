@@ -39,7 +39,7 @@ class CheckpointStorageTest {
 
     @Test
     void aCheckpointThatIsBeingSentOutlivesADefragmentation() throws IOException {
-        Checkpointer checkpointer = new Checkpointer(storage, new LogBounds(1, 0), null);
+        Checkpointer checkpointer = new Checkpointer(storage, new LogBounds(1, 0, () -> 1), null);
         FollowerHold hold = checkpointer.newHold();
         Path sent = publish(10);
         hold.keepCheckpoint(null);

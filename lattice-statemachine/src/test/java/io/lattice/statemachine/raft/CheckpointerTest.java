@@ -54,7 +54,7 @@ class CheckpointerTest {
         checkpointer =
                 new Checkpointer(
                         storage,
-                        new LogBounds(1_000_000, 0),
+                        new LogBounds(1_000_000, 0, () -> 1),
                         new Checkpointer.Owner() {
                             @Override
                             public boolean isInForce(StateStore one) {

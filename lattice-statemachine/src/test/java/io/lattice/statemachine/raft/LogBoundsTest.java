@@ -32,13 +32,13 @@ class LogBoundsTest {
     }
 
     private long expendable(long retainedEntries, long stateBytes) throws IOException {
-        return new LogBounds(1, retainedEntries)
+        return new LogBounds(1, retainedEntries, () -> 1)
                 .expendable(segments, 420, stateBytes, FollowerHold.NONE);
     }
 
     @Test
     void whatAFollowerHoldsIsKept() throws IOException {
-        LogBounds bounds = new LogBounds(1, 0);
+        LogBounds bounds = new LogBounds(1, 0, () -> 1);
 
         assertThat(bounds.expendable(segments, 420, 0, 400)).isEqualTo(399);
         assertThat(bounds.expendable(segments, 420, 0, 399)).isEqualTo(299);
@@ -53,17 +53,17 @@ class LogBoundsTest {
             file.setLength(LogBounds.HELD_BYTES_MIN);
         }
 
-        assertThat(new LogBounds(1, 0).expendable(segments, 420, 0, 200)).isEqualTo(199);
-        assertThat(new LogBounds(1, 0).expendable(segments, 420, 0, 199)).isEqualTo(399);
+        assertThat(new LogBounds(1, 0, () -> 1).expendable(segments, 420, 0, 200)).isEqualTo(199);
+        assertThat(new LogBounds(1, 0, () -> 1).expendable(segments, 420, 0, 199)).isEqualTo(399);
     }
 
     @Test
     void aHoldOfTooManyEntriesKeepsNothing() throws IOException {
         long entriesMax = Runtime.getRuntime().maxMemory() / LogBounds.HEAP_BYTES_PER_HELD_ENTRY;
 
-        assertThat(new LogBounds(1, 0).expendable(segments, 200 + entriesMax, 0, 200))
+        assertThat(new LogBounds(1, 0, () -> 1).expendable(segments, 200 + entriesMax, 0, 200))
                 .isEqualTo(199);
-        assertThat(new LogBounds(1, 0).expendable(segments, 201 + entriesMax, 0, 200))
+        assertThat(new LogBounds(1, 0, () -> 1).expendable(segments, 201 + entriesMax, 0, 200))
                 .isEqualTo(399);
         assertThat(new LogBounds(1, 0, () -> 2).expendable(segments, 201 + entriesMax / 2, 0, 200))
                 .as("in a process that leads two groups")

@@ -47,7 +47,7 @@ final class Replica implements ApplyListener, AutoCloseable {
     private static final int CHUNK_BYTES_MAX = 64 << 20;
 
     /// Ratis' log, which would be cut, isn't there.
-    private static final LogBounds NEVER = new LogBounds(Long.MAX_VALUE, Long.MAX_VALUE);
+    private static final LogBounds NEVER = new LogBounds(Long.MAX_VALUE, Long.MAX_VALUE, () -> 1);
 
     private final long origin;
     private final Path folder;

@@ -89,14 +89,8 @@ public final class LogRepair {
 
     /// Replaces a segment by a synced copy. `Files.copy` might share the blocks that were never written.
     private static void rewrite(Path segment) throws IOException {
-        Path copy = segment.resolveSibling("segment.tmp");
-        try {
-            Files.write(copy, Files.readAllBytes(segment));
-            FileTrees.sync(copy);
-            FileTrees.moveOver(copy, segment);
-        } finally {
-            Files.deleteIfExists(copy);
-        }
+        FileTrees.replace(
+                segment, Files.readAllBytes(segment), segment.resolveSibling("segment.tmp"));
     }
 
     /// In the order of their entries; where two begin with the same one, the open one comes last.
