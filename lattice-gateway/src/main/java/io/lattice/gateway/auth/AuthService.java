@@ -8,7 +8,6 @@ import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.write.Proposer;
 import io.lattice.gateway.rpc.CommandAnswer;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
@@ -16,6 +15,7 @@ import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Releasing;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.proto.authpb.Permission;
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
@@ -98,6 +98,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     private final Headers headers;
     private final LinearizableGate gate;
     private final RequestLimits limits;
+    private final WritePacer writes;
     private final Passwords passwords;
     private final Login login;
     private final Pool memory;
@@ -109,6 +110,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             Headers headers,
             LinearizableGate gate,
             RequestLimits limits,
+            WritePacer writes,
             Tokens tokens,
             Passwords passwords,
             Pool memory) {
@@ -117,6 +119,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         this.headers = headers;
         this.gate = gate;
         this.limits = limits;
+        this.writes = writes;
         this.passwords = passwords;
         this.login = new Login(node, headers, gate, tokens, passwords);
     }
@@ -409,14 +412,19 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         if (limits.isTooLarge(command.getAuth().getSerializedSize())) {
             throw new RefusalException(Refusal.REQUEST_TOO_LARGE);
         }
-        Proposer.Completion answer = new CommandAnswer<>(reply);
-        if (grows(command.getAuth())) {
-            Share share = memory.of(tenant.keyspace());
-            long bytes = ENTRY_BYTES + (long) command.getAuth().getSerializedSize();
-            share.take(bytes);
-            answer = new Releasing(share, bytes, answer);
+        CommandAnswer<A> answer = new CommandAnswer<>(reply);
+        if (!grows(command.getAuth())) {
+            writes.propose(command.build(), answer);
+            return;
         }
-        node.proposer().propose(command.build(), answer);
+        Share share = memory.of(tenant.keyspace());
+        long bytes = ENTRY_BYTES + (long) command.getAuth().getSerializedSize();
+        share.take(bytes);
+        writes.propose(
+                command.build(),
+                reply,
+                new Releasing(share, bytes, answer),
+                () -> share.release(bytes));
     }
 
     private static boolean grows(AuthCommand change) {

@@ -10,6 +10,7 @@ import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.gateway.rpc.WritePacer;
 import java.time.Clock;
 
 /// Authentication of one group's tenants: what stands before its services, and the service that manages users.
@@ -24,6 +25,7 @@ public final class Authentication {
             Headers headers,
             LinearizableGate gate,
             RequestLimits limits,
+            WritePacer writes,
             LatticeConfig config,
             Passwords passwords,
             Pools pools) {
@@ -31,7 +33,14 @@ public final class Authentication {
         this.gate = new AuthGate(node, gate, tokens, config.auth().certificateUsers());
         this.service =
                 new AuthService(
-                        node, headers, gate, limits, tokens, passwords, pools.of(Limit.AUTH_BYTES));
+                        node,
+                        headers,
+                        gate,
+                        limits,
+                        writes,
+                        tokens,
+                        passwords,
+                        pools.of(Limit.AUTH_BYTES));
     }
 
     private static Tokens tokens(GroupHandle node, LatticeConfig config, Pool places) {

@@ -2,8 +2,12 @@ package io.lattice.gateway.connections;
 
 import io.netty.channel.Channel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -18,6 +22,9 @@ public final class ConnectionCount {
     /// An owner may hold this many connections for each one that stays free.
     private static final int HELD_PER_FREE = 3;
 
+    /// A handshake that has taken this long is closed if its place is needed.
+    private static final long HANDSHAKE_NANOS = Duration.ofSeconds(2).toNanos();
+
     private final String port;
     private final int max;
     private final String bound;
@@ -27,6 +34,9 @@ public final class ConnectionCount {
 
     /// Guarded by this.
     private final Map<String, Integer> byOwner = new HashMap<>();
+
+    /// When each unfinished TLS handshake began, oldest first. Guarded by this.
+    private final SequencedMap<Channel, Long> handshakes = new LinkedHashMap<>();
 
     /// @param port its name in the log
     /// @param max how many may be open
@@ -41,6 +51,9 @@ public final class ConnectionCount {
     ///
     /// @return false if there are too many; it isn't counted
     public boolean enter(Channel channel) {
+        for (Channel stalled : takeStalledHandshakes()) {
+            var _ = stalled.close();
+        }
         if (open.incrementAndGet() > max) {
             open.decrementAndGet();
             refused(
@@ -50,6 +63,32 @@ public final class ConnectionCount {
         }
         channel.closeFuture().addListener(closed -> open.decrementAndGet());
         return true;
+    }
+
+    /// Notes that a connection has begun its TLS handshake. Such connections have no owner yet, and
+    /// together they get the share of one owner.
+    public void handshakeBegan(Channel channel) {
+        synchronized (this) {
+            handshakes.put(channel, System.nanoTime());
+        }
+        channel.closeFuture().addListener(closed -> handshakeEnded(channel));
+    }
+
+    /// Notes that a connection has completed its TLS handshake.
+    public synchronized void handshakeEnded(Channel channel) {
+        handshakes.remove(channel);
+    }
+
+    /// Removes and returns the slow handshakes that are beyond their share.
+    private synchronized List<Channel> takeStalledHandshakes() {
+        List<Channel> stalled = new ArrayList<>();
+        long now = System.nanoTime();
+        while (!handshakes.isEmpty()
+                && handshakes.size() > (long) HELD_PER_FREE * (max - open.get() + stalled.size())
+                && now - handshakes.firstEntry().getValue() > HANDSHAKE_NANOS) {
+            stalled.add(handshakes.pollFirstEntry().getKey());
+        }
+        return stalled;
     }
 
     /// Counts a connection that has entered against its owner, until it is closed. An owner may hold three

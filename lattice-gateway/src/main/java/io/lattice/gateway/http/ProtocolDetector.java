@@ -49,6 +49,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             handshaken = true;
             return;
         }
+        port.count().handshakeBegan(ctx.channel());
         tls = material.context().newHandler(ctx.alloc());
         tls.setHandshakeTimeout(port.limits().handshake().toMillis(), TimeUnit.MILLISECONDS);
         ctx.pipeline().addBefore(ctx.name(), null, tls);
@@ -61,6 +62,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 close(ctx, handshake.cause());
                 return;
             }
+            port.count().handshakeEnded(ctx.channel());
             if (!port.assign(ctx.channel(), tls.engine().getSession())) {
                 var _ = ctx.close();
                 return;

@@ -21,6 +21,7 @@ import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.ServiceMethods;
+import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.wire.LongMessage;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.command.Command;
@@ -34,16 +35,13 @@ import io.lattice.proto.etcdserverpb.PutResponse;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.RangeStreamResponse;
-import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.query.KeptValues;
 import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
-import io.lattice.statemachine.txn.TxnWork;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -59,15 +57,12 @@ import org.jspecify.annotations.Nullable;
 public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final GroupHandle node;
     private final RequestLimits limits;
-    private final WorkLimits workLimits;
+    private final WritePacer writes;
     private final LinearizableGate gate;
     private final IntFunction<PacedRead.Where> newPlace;
 
     /// Where the reads of a keyspace run.
     private final Map<Integer, PacedRead.Where> places = new ConcurrentHashMap<>();
-
-    /// By keyspace.
-    private final Map<Integer, HeavyWrites> heavyWrites = new ConcurrentHashMap<>();
 
     /// @param scans runs reads that may take long
     /// @param reads those under way whose clients take their time
@@ -76,13 +71,14 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             GroupHandle node,
             Headers headers,
             RequestLimits limits,
+            WritePacer writes,
             FairExecutor scans,
             PacedReads reads,
             LinearizableGate gate) {
         this.gate = gate;
         this.node = node;
         this.limits = limits;
-        this.workLimits = new WorkLimits(limits);
+        this.writes = writes;
         this.newPlace =
                 keyspace ->
                         new PacedRead.Where(
@@ -389,43 +385,9 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             int encodedBytes,
             CommandAnswer<?> answer) {
         Command checked = checked(command, refusal, encodedBytes, answer);
-        if (checked == null) {
-            return;
+        if (checked != null) {
+            writes.propose(checked, answer);
         }
-        TxnRequest txn = asTxn(checked);
-        if (txn == null || !isHeavy(txn)) {
-            node.proposer().propose(checked, answer);
-            return;
-        }
-        PacedRead.Where where = place();
-        heavyWrites
-                .computeIfAbsent(
-                        where.keyspace(),
-                        _ -> new HeavyWrites(workLimits, limits.timeout(), where.lane()))
-                .propose(checked, txn, answer, where);
-    }
-
-    /// Returns a write as a txn, or null if its size alone bounds its work.
-    private static @Nullable TxnRequest asTxn(Command command) {
-        if (command.hasTxn()) {
-            return command.getTxn();
-        }
-        if (command.getPut().getIgnoreValue()) {
-            return txnOf(RequestOp.newBuilder().setRequestPut(command.getPut()));
-        }
-        return command.getDeleteRange().getRangeEnd().isEmpty()
-                ? null
-                : txnOf(RequestOp.newBuilder().setRequestDeleteRange(command.getDeleteRange()));
-    }
-
-    private static TxnRequest txnOf(RequestOp.Builder operation) {
-        return TxnRequest.newBuilder().addSuccess(operation).build();
-    }
-
-    private boolean isHeavy(TxnRequest txn) {
-        TxnWork work = new TxnWork(txn);
-        return workLimits.needsEstimate(work)
-                || (work.dependsOnData() && !new KeptValues(txn).areFew(limits.requestBytes()));
     }
 
     /// The command as it may go into the log, or null if it may not: then that is answered.

@@ -21,6 +21,7 @@ import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Releasing;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrantResponse;
@@ -69,6 +70,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final SecureRandom random = new SecureRandom();
     private final long keysBytesMax;
     private final Pools pools;
+    private final WritePacer writes;
 
     /// @param scans runs what may take long: lists, and the answers of many renewals
     /// @param gate what claims to be linearizable has to pass it, and grants too
@@ -78,11 +80,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             GroupHandle node,
             Headers headers,
             RequestLimits limits,
+            WritePacer writes,
             FairExecutor scans,
             LinearizableGate gate,
             long keysBytesMax,
             Pools pools) {
         this.pools = pools;
+        this.writes = writes;
         this.keysBytesMax = keysBytesMax;
         this.gate = gate;
         this.node = node;
@@ -169,7 +173,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Command.Builder command = tenant.route().command().setLeaseRevoke(request);
         reply.guard(() -> {
             Credentials.sign(command, node.auth(tenant.keyspace()));
-            node.proposer().propose(command.build(), new CommandAnswer<>(reply));
+            writes.propose(command.build(), new CommandAnswer<>(reply));
         });
     }
 
@@ -209,7 +213,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     .execute(() -> {
                         try (ReadView view = node.store().view()) {
                             LeaseReader leases = new LeaseReader(view, keyspace);
-                            require(permissions.lease(id, leases::allKeys));
+                            require(permissions.lease(id, leases::allWithin));
                         } catch (RuntimeException e) {
                             refused.accept(e);
                             return;
@@ -254,7 +258,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             LeaseReader leases = new LeaseReader(view, keyspace);
             AuthState auth = view.auth(keyspace);
             if (request.getKeys() && auth.enabled()) {
-                require(caller.permissions(auth).keysOf(request.getID(), leases::allKeys));
+                require(caller.permissions(auth).keysOf(request.getID(), leases::allWithin));
             }
             LeaseTimeToLiveResponse.Builder response =
                     LeaseTimeToLiveResponse.newBuilder()
@@ -312,7 +316,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             AuthState auth = view.auth(keyspace);
             if (auth.enabled()) {
                 Permissions permissions = caller.permissions(auth);
-                ids.forEach(id -> require(permissions.keysOf(id, leases::allKeys)));
+                ids.forEach(id -> require(permissions.keysOf(id, leases::allWithin)));
             }
             LeaseLeasesResponse.Builder response =
                     LeaseLeasesResponse.newBuilder().setHeader(headers.at(view.revision(keyspace)));

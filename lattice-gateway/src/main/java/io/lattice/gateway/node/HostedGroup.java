@@ -36,6 +36,7 @@ import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.RequireLeader;
 import io.lattice.gateway.rpc.TenantRouter;
+import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.watch.WatchContext;
 import io.lattice.gateway.watch.WatchService;
 import java.time.Duration;
@@ -173,16 +174,19 @@ final class HostedGroup {
                         .ready()
                         .thenCompose(_ -> publisher.identify())
                         .thenCompose(_ -> corruptionCheck.sound());
+        WritePacer writes = new WritePacer(raft, limits, node.fairScans());
         this.leases =
                 new LeaseService(
                         raft,
                         headers,
                         limits,
+                        writes,
                         node.fairScans(),
                         gate,
                         node.reads().memory().bytesMax(),
                         pools);
-        KvService keys = new KvService(raft, headers, limits, node.fairScans(), node.reads(), gate);
+        KvService keys =
+                new KvService(raft, headers, limits, writes, node.fairScans(), node.reads(), gate);
         this.waiting = new WaitingCalls(raft, headers, keys, leases, pools.of(Limit.WAITERS));
         this.watches =
                 new WatchService(
@@ -196,7 +200,8 @@ final class HostedGroup {
         this.requireLeader = new RequireLeader(this::hasLeader);
         requireLeader.start(node.watchHistory(), config.raft().electionTimeoutMax());
         this.authentication =
-                new Authentication(raft, headers, gate, limits, config, node.passwords(), pools);
+                new Authentication(
+                        raft, headers, gate, limits, writes, config, node.passwords(), pools);
         this.accessPolls =
                 node.looks()
                         .scheduleWithFixedDelay(

@@ -14,6 +14,8 @@ import io.grpc.stub.MetadataUtils;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.config.ConfigLoader;
 import io.lattice.gateway.raft.TestNode;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthRoleAddRequest;
 import io.lattice.proto.etcdserverpb.Compare;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -78,6 +80,7 @@ final class HeavyWritesTest {
                 [tenants.tenant.refused]
                 [tenants.tenant.paced]
                 [tenants.tenant.locks]
+                [tenants.tenant.roles]
                 """
                         .formatted(ports.getFirst().port(), ports.getLast().port());
         node = LatticeNode.start(ConfigLoader.load(toml, "test", root, Map.of(), Map.of()));
@@ -138,6 +141,22 @@ final class HeavyWritesTest {
                 .hasMessageContaining("limits.txn_work_per_second");
 
         fill(tenant);
+    }
+
+    @Test
+    void changesOfManyRolesUseUpTheRate() {
+        var auth = AuthGrpc.newBlockingStub(of("roles"));
+        String suffix = "r".repeat(32_000);
+
+        assertThatThrownBy(() ->
+                        IntStream.range(0, 300)
+                                .forEach(i ->
+                                        auth.roleAdd(
+                                                AuthRoleAddRequest.newBuilder()
+                                                        .setName(i + suffix)
+                                                        .build())))
+                .hasMessageStartingWith("RESOURCE_EXHAUSTED")
+                .hasMessageContaining("limits.txn_work_per_second");
     }
 
     @Test

@@ -133,6 +133,7 @@ final class TenantLimitsTest {
             [tenants.tenant.space]
             backend_quota_bytes = 1048576
             [tenants.tenant.revoked]
+            [tenants.tenant.spans]
             """;
 
     @TempDir static Path root;
@@ -470,6 +471,43 @@ final class TenantLimitsTest {
     private static void enableAuth(Channel tenant) {
         addUser(tenant, "root");
         AuthGrpc.newBlockingStub(tenant).authEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    @Test
+    void theLeasesOfAUserWithManyPermissionsAreCheckedAfterAnEstimate() {
+        Channel tenant = tenant("spans");
+        addUser(tenant, "app");
+        for (int i = 0; i < 40; i++) {
+            var write =
+                    Permission.newBuilder()
+                            .setPermType(Permission.Type.WRITE)
+                            .setKey(copyFromUtf8("k" + i));
+            AuthGrpc.newBlockingStub(tenant)
+                    .roleGrantPermission(
+                            AuthRoleGrantPermissionRequest.newBuilder()
+                                    .setName("app")
+                                    .setPerm(write)
+                                    .build());
+        }
+        long own = grant(tenant);
+        long foreign = grant(tenant);
+        attach(tenant, "other", foreign);
+        enableAuth(tenant);
+        Channel app = login(tenant, "app");
+
+        attach(app, "k1", own);
+        attach(app, "k2", own);
+        LeaseGrpc.newBlockingStub(app)
+                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(own).build());
+
+        assertThat(outcome(() -> attach(app, "k3", foreign)).getCode())
+                .isEqualTo(Status.Code.PERMISSION_DENIED);
+        assertThat(count(login(tenant, "root")).getCount()).isEqualTo(1);
+    }
+
+    private static void attach(Channel tenant, String key, long lease) {
+        KVGrpc.newBlockingStub(tenant)
+                .put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).setLease(lease).build());
     }
 
     @Test

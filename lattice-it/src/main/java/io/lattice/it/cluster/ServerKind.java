@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// What differs between the servers that a [TestCluster] can run.
 public sealed interface ServerKind
-        permits EtcdKind, LatticeKind, FewFiles, CombinedNodes, ClassCache.Trainees {
+        permits EtcdKind, LatticeKind, FewFiles, SmallHeap, CombinedNodes, ClassCache.Trainees {
 
     /// A cluster as its nodes' configuration describes it.
     ///

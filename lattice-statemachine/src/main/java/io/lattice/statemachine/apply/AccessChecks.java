@@ -39,7 +39,7 @@ final class AccessChecks {
                         : Requester.NOBODY,
                 auth);
         Permissions permissions = new Permissions(auth, requester);
-        LeasedKeys leased = (lease, test) -> lessor.allKeys(batch, keyspace, lease, test);
+        LeasedKeys leased = (lease, spans) -> lessor.allKeys(batch, keyspace, lease, spans);
         return switch (command.getOperationCase()) {
             case PUT -> permissions.put(command.getPut(), leased);
             case DELETE_RANGE -> permissions.delete(command.getDeleteRange());

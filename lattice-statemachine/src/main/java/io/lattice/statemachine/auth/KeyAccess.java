@@ -49,6 +49,16 @@ public final class KeyAccess {
         return root || writable.cover(key, rangeEnd);
     }
 
+    /// Returns the keys that the user's permissions let it read. The role root needs none.
+    public KeySpans readable() {
+        return readable;
+    }
+
+    /// Returns the keys that the user's permissions let it write. The role root needs none.
+    public KeySpans writable() {
+        return writable;
+    }
+
     int size() {
         return 1 + readable.size() + writable.size();
     }

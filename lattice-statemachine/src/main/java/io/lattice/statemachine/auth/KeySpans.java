@@ -4,17 +4,21 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The keys that several permissions open together. Those that overlap or touch are one: [a, b) and [b, c) open [a, c).
 /// Immutable.
-final class KeySpans {
+public final class KeySpans {
+    /// Spans that cover no key.
+    public static final KeySpans NONE = new KeySpans(List.of());
+
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
     /// An end behind all keys. No key is empty.
-    private static final ByteString NO_END = ByteString.EMPTY;
+    public static final ByteString NO_END = ByteString.EMPTY;
 
     /// [begin, end).
     private record Span(ByteString begin, ByteString end) {}
@@ -78,9 +82,23 @@ final class KeySpans {
     boolean cover(ByteString key, ByteString rangeEnd) {
         Span range = span(key, rangeEnd);
         Span asked = isEmpty(range) ? span(key, ByteString.EMPTY) : range;
+        Span found = lastFrom(key);
+        return found != null && compareEnds(found.end, asked.end) >= 0;
+    }
+
+    /// Returns the exclusive end of the span that contains a key, which may be [#NO_END]. Returns null
+    /// if no span contains the key.
+    public @Nullable ByteString endOfSpanWith(ByteString key) {
+        Span found = lastFrom(key);
+        return found != null && (found.end.equals(NO_END) || ORDER.compare(key, found.end) < 0)
+                ? found.end
+                : null;
+    }
+
+    /// Returns the last span that begins at or before a key.
+    private @Nullable Span lastFrom(ByteString key) {
         int low = 0;
         int high = spans.size() - 1;
-        // The last one that begins at or before the key.
         while (low <= high) {
             int middle = (low + high) >>> 1;
             if (ORDER.compare(spans.get(middle).begin, key) <= 0) {
@@ -89,10 +107,11 @@ final class KeySpans {
                 high = middle - 1;
             }
         }
-        return high >= 0 && compareEnds(spans.get(high).end, asked.end) >= 0;
+        return high < 0 ? null : spans.get(high);
     }
 
-    int size() {
+    /// Returns the number of disjoint spans.
+    public int size() {
         return spans.size();
     }
 }

@@ -17,6 +17,9 @@ public final class CountTree {
     /// Blocks with as many keys or fewer are merged with their neighbour, if there is room.
     private static final int SPARSE_KEYS = BLOCK_KEYS / 4;
 
+    /// The usual length of a block's first key, at most. Bytes beyond it are counted.
+    private static final int SHORT_KEY_BYTES = 256;
+
     private static final int HEAVIER_MAX = 3;
     private static final int INNER_HEAVIER_MAX = 2;
 
@@ -27,6 +30,7 @@ public final class CountTree {
     private final int blocks;
     private final int mostInBlock;
     private final long keys;
+    private final long longKeyBytes;
 
     private CountTree(byte[] from, int own, @Nullable CountTree left, @Nullable CountTree right) {
         this.from = from;
@@ -41,6 +45,10 @@ public final class CountTree {
                                 left == null ? 0 : left.mostInBlock,
                                 right == null ? 0 : right.mostInBlock));
         this.keys = own + keysOf(left) + keysOf(right);
+        this.longKeyBytes =
+                Math.max(0, from.length - SHORT_KEY_BYTES)
+                        + longKeyBytesOf(left)
+                        + longKeyBytesOf(right);
     }
 
     /// One block for all keys.
@@ -54,6 +62,29 @@ public final class CountTree {
 
     private static long keysOf(@Nullable CountTree tree) {
         return tree == null ? 0 : tree.keys;
+    }
+
+    private static long longKeyBytesOf(@Nullable CountTree tree) {
+        return tree == null ? 0 : tree.longKeyBytes;
+    }
+
+    /// Returns the heap that unusually long keys take as the beginnings of the blocks in a range.
+    public long longKeyBytes(byte[] lower, byte[] upper) {
+        return longKeyBytesBelow(upper) - longKeyBytesBelow(lower);
+    }
+
+    private long longKeyBytesBelow(byte[] key) {
+        long bytes = 0;
+        CountTree at = this;
+        while (at != null) {
+            if (Arrays.compareUnsigned(at.from, key) < 0) {
+                bytes += at.longKeyBytes - longKeyBytesOf(at.right);
+                at = at.right;
+            } else {
+                at = at.left;
+            }
+        }
+        return bytes;
     }
 
     /// A block and its place.

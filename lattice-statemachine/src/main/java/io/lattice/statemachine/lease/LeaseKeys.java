@@ -1,6 +1,6 @@
 package io.lattice.statemachine.lease;
 
-import com.google.protobuf.ByteString;
+import io.lattice.statemachine.auth.KeySpans;
 import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.LeaseLinks;
 import io.lattice.statemachine.mvcc.RecordCodec;
@@ -25,9 +25,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// In memory there are the numbers of keys in the store. With them a walk over a lease's keys ends at its last one: behind it
 /// there may be any number of deleted ones, of leases revoked before, which RocksDB would walk through. Of a lease that has only
-/// ever had one key, as most do, the key itself is there too: to look for it would cost more than to delete it.
+/// ever had one key, as most do, the key itself is there too if it is short: to look for it would cost more than to delete it.
 final class LeaseKeys implements LeaseLinks {
     private static final byte[] LOWEST = new byte[0];
+
+    /// A longer key is not kept in memory, so that the limit on leases also bounds their heap.
+    private static final int KEPT_KEY_BYTES_MAX = 256;
 
     private final StoreReader store;
     private final Map<LeaseId, Stored> storedKeys = new HashMap<>();
@@ -59,7 +62,7 @@ final class LeaseKeys implements LeaseLinks {
 
     private void addStored(LeaseId lease, byte[] key) {
         Stored stored = storedKeys.computeIfAbsent(lease, _ -> new Stored());
-        stored.only = stored.count == 0 ? key : null;
+        stored.only = stored.count == 0 && key.length <= KEPT_KEY_BYTES_MAX ? key : null;
         stored.count++;
     }
 
@@ -131,18 +134,18 @@ final class LeaseKeys implements LeaseLinks {
     /// See [Lessor#allKeys].
     ///
     /// @param reader of the state before the command
-    boolean all(KeyReader reader, LeaseId lease, Predicate<ByteString> mayWrite) {
+    boolean all(KeyReader reader, LeaseId lease, KeySpans writable) {
         if (writers.isKnown(lease)) {
             return true;
         }
-        Stored stored = storedKeys.get(lease);
-        Predicate<byte[]> fits =
-                key ->
-                        mayWrite.test(RecordCodec.userKey(key))
-                                || !goesWith(reader.header(key), lease);
+        Predicate<byte[]> isAttached = key -> goesWith(reader.header(key), lease);
         boolean all =
-                readStored(lease, stored == null ? 0 : stored.count, fits)
-                        && attachedNow.getOrDefault(lease, List.of()).stream().allMatch(fits);
+                (storedCount(lease) == 0
+                                || LeaseCoverage.isComplete(store, lease, writable, isAttached))
+                        && attachedNow.getOrDefault(lease, List.of()).stream()
+                                .allMatch(key ->
+                                        writable.endOfSpanWith(RecordCodec.userKey(key)) != null
+                                                || !isAttached.test(key));
         if (all) {
             writers.note(lease);
         }

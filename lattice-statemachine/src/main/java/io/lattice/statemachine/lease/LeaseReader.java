@@ -1,6 +1,7 @@
 package io.lattice.statemachine.lease;
 
 import com.google.protobuf.ByteString;
+import io.lattice.statemachine.auth.KeySpans;
 import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.RecordCodec;
@@ -64,14 +65,29 @@ public final class LeaseReader {
         try (Cursor stored = view.stored().cursor(Family.LEASE_KEYS, lower, upper)) {
             while (stored.valid()) {
                 byte[] key = KeyCodec.currentOfLeaseKey(stored.key());
-                boolean isThere = !view.isSweeping() || reader.get(key, reader.revision()) != null;
-                if (isThere && !test.test(RecordCodec.userKey(key))) {
+                if (exists(reader, key) && !test.test(RecordCodec.userKey(key))) {
                     return false;
                 }
                 stored.next();
             }
         }
         return true;
+    }
+
+    /// Returns whether the spans cover all keys of a lease, or true if the lease does not exist.
+    public boolean allWithin(long lease, KeySpans permitted) {
+        KeyReader reader = view.keyspace(keyspace);
+        return find(lease) == null
+                || LeaseCoverage.isComplete(
+                        view.stored(),
+                        new LeaseId(keyspace, lease),
+                        permitted,
+                        key -> exists(reader, key));
+    }
+
+    /// A key that a sweep has yet to delete is still stored, but no longer exists.
+    private boolean exists(KeyReader reader, byte[] key) {
+        return !view.isSweeping() || reader.get(key, reader.revision()) != null;
     }
 
     /// The ids of all leases, those that end first in front.

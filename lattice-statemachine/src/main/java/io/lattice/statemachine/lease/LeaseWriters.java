@@ -6,9 +6,9 @@ import io.lattice.statemachine.auth.KeyAccess;
 import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /// For a lease the users that may write all its keys, as far as they are known. Replicas may know different ones: that spares a look at the
 /// keys, and must never decide otherwise than the look would. Apply thread only.
@@ -16,7 +16,10 @@ final class LeaseWriters {
     /// Known for one lease; the one that was noted first gives way.
     private static final int USERS_MAX = 16;
 
-    private final Map<LeaseId, List<Requester>> known = new HashMap<>();
+    /// Leases whose users are known; the one that was noted first gives way.
+    private static final int LEASES_MAX = 256;
+
+    private final SequencedMap<LeaseId, List<Requester>> known = new LinkedHashMap<>();
     private AuthState auth = AuthState.EMPTY;
     private Requester attaching = Requester.NOBODY;
 
@@ -42,6 +45,9 @@ final class LeaseWriters {
                 users.removeFirst();
             }
             users.add(attaching);
+            if (known.size() > LEASES_MAX) {
+                known.pollFirstEntry();
+            }
         }
     }
 

@@ -1,8 +1,8 @@
 package io.lattice.statemachine.lease;
 
-import com.google.protobuf.ByteString;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.KeySpans;
 import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.mvcc.EntryBatch;
@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// All leases of the store: grants, renews and revokes them, and revokes those whose time is up when a tick moves the time.
@@ -92,11 +91,10 @@ public final class Lessor {
     /// Whether the one that [#attachAs] names may write all keys of a lease; true if the lease doesn't exist. Keys that were looked at
     /// aren't again, unless somebody else has attached one since that it may not write.
     ///
-    /// @param mayWrite tells it of a key
-    public boolean allKeys(
-            EntryBatch batch, int keyspace, long id, Predicate<ByteString> mayWrite) {
+    /// @param writable the keys that it may write
+    public boolean allKeys(EntryBatch batch, int keyspace, long id, KeySpans writable) {
         return !exists(keyspace, id)
-                || keys.all(batch.begin(keyspace), new LeaseId(keyspace, id), mayWrite);
+                || keys.all(batch.begin(keyspace), new LeaseId(keyspace, id), writable);
     }
 
     /// How many leases there are. Any thread.

@@ -1,11 +1,11 @@
 package io.lattice.statemachine.txn;
 
-import com.google.protobuf.ByteString;
-import java.util.function.Predicate;
+import io.lattice.statemachine.auth.KeySpans;
 
-/// The keys that go with leases, for those who may only attach to a lease whose keys they may all write. Apply thread only.
+/// Gives permission checks access to the keys of leases. A user may use a lease only if it has
+/// permission for all of the lease's keys.
 @FunctionalInterface
 public interface LeasedKeys {
-    /// Whether all keys of a lease are so; true if it doesn't exist.
-    boolean all(long lease, Predicate<ByteString> test);
+    /// Returns whether the spans cover all keys of a lease, or true if the lease does not exist.
+    boolean allWithin(long lease, KeySpans permitted);
 }

@@ -9,8 +9,10 @@ import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.KeyAccess;
+import io.lattice.statemachine.auth.KeySpans;
 import io.lattice.statemachine.auth.Requester;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// What one requester may do by the users and roles of one applied position, in etcd's order. Each check returns what to answer,
@@ -82,19 +84,21 @@ public final class Permissions {
 
     /// For ending or renewing a lease, or attaching a key to it: all decide over its keys.
     public @Nullable Refusal lease(long lease, LeasedKeys leased) {
-        return root() == null || leased.all(lease, key -> write(key, ByteString.EMPTY) == null)
-                ? null
-                : deniedKey();
+        return allKeys(lease, leased, KeyAccess::writable);
     }
 
     /// For seeing which keys go with a lease.
     public @Nullable Refusal keysOf(long lease, LeasedKeys leased) {
-        return root() == null || leased.all(lease, key -> read(key, ByteString.EMPTY) == null)
-                ? null
-                : deniedKey();
+        return allKeys(lease, leased, KeyAccess::readable);
     }
 
-    private Refusal deniedKey() {
+    private @Nullable Refusal allKeys(
+            long lease, LeasedKeys leased, Function<KeyAccess, KeySpans> needed) {
+        KeySpans permitted =
+                always != null || access == null ? KeySpans.NONE : needed.apply(access);
+        if (root() == null || leased.allWithin(lease, permitted)) {
+            return null;
+        }
         return always != null ? always : Refusal.PERMISSION_DENIED;
     }
 

@@ -38,6 +38,7 @@ public final class TxnWork {
     private int ranges;
     private int rangeDeletes;
     private boolean dependsOnData;
+    private boolean attachesToLease;
 
     /// Examines the request, without reading the store.
     public TxnWork(TxnRequest request) {
@@ -54,6 +55,7 @@ public final class TxnWork {
     private void count(RequestOp operation) {
         operations++;
         puts += operation.hasRequestPut() ? 1 : 0;
+        attachesToLease |= operation.getRequestPut().getLease() != 0;
         ranges += operation.getRequestRange().getRangeEnd().isEmpty() ? 0 : 1;
         rangeDeletes += operation.getRequestDeleteRange().getRangeEnd().isEmpty() ? 0 : 1;
         dependsOnData |= ranges + rangeDeletes > 0 || operation.getRequestPut().getIgnoreValue();
@@ -67,6 +69,11 @@ public final class TxnWork {
     /// Returns whether the transaction scans ranges, compares values or writes stored values again.
     public boolean dependsOnData() {
         return dependsOnData;
+    }
+
+    /// Returns whether a put of the transaction names a lease.
+    public boolean attachesToLease() {
+        return attachesToLease;
     }
 
     /// Returns the work that follows from the request alone.

@@ -40,6 +40,8 @@ import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Users and roles decide over commands and reads, survive crashes, and are one tenant's.
 class AuthTest {
@@ -125,6 +127,26 @@ class AuthTest {
             assertThat(as(driver, "root", attach("a4", 7))).isInstanceOf(Outcome.Applied.class);
             assertThat(as(driver, "ann", attach("a3", 7))).isEqualTo(denied());
             as(driver, "root", command(put("b", "without a lease")));
+            assertThat(as(driver, "ann", revoke(7))).isInstanceOf(Outcome.Applied.class);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "b", "b5", "d", "z"})
+    void oneForbiddenKeyIsFoundAmongTheSpansThatAreSkipped(String forbidden) {
+        try (StoreDriver driver = StoreDriver.create(root)) {
+            prepare(driver);
+            as(driver, "root", change(AuthCommand.newBuilder().setRoleAdd(role("c"))));
+            as(driver, "root", change(grantPermission("c")));
+            as(driver, "root", change(grantRole("ann", "c")));
+            as(driver, "root", grant(7));
+            for (String key : List.of("a", "a1", "a2", "c", "c1", forbidden)) {
+                as(driver, "root", attach(key, 7));
+            }
+
+            assertThat(as(driver, "ann", revoke(7))).isEqualTo(denied());
+
+            as(driver, "root", command(put(forbidden, "without a lease")));
             assertThat(as(driver, "ann", revoke(7))).isInstanceOf(Outcome.Applied.class);
         }
     }

@@ -91,6 +91,15 @@ class LeaseWritersTest {
     }
 
     @Test
+    void onlySoManyLeasesAreKnown() {
+        attach("ann", "a");
+
+        IntStream.range(100, 1_100).forEach(id -> writers.note(new LeaseId(1, id)));
+
+        assertThat(isKnown("ann")).isFalse();
+    }
+
+    @Test
     void onlySoManyAreKnown() {
         List<User> many = IntStream.range(0, 20).mapToObj(i -> user("user" + i, "ab")).toList();
         AuthState auth = AuthState.of(true, 7, many, List.of(role("ab", "a", "c")));

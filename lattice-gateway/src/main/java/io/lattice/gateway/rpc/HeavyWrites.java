@@ -1,24 +1,12 @@
-package io.lattice.gateway.kv;
+package io.lattice.gateway.rpc;
 
 import io.github.bucket4j.Bucket;
 import io.grpc.Status;
+import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.raft.write.ProposalFailure;
 import io.lattice.gateway.raft.write.Proposer;
-import io.lattice.gateway.rpc.CommandAnswer;
-import io.lattice.gateway.rpc.ErrorMapper;
-import io.lattice.proto.command.Command;
-import io.lattice.proto.etcdserverpb.TxnRequest;
-import io.lattice.statemachine.auth.AuthState;
-import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.query.KeptValues;
 import io.lattice.statemachine.txn.Outcome;
-import io.lattice.statemachine.txn.Permissions;
-import io.lattice.statemachine.txn.Refusal;
-import io.lattice.statemachine.txn.RefusalException;
-import io.lattice.statemachine.txn.TxnWork;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -44,12 +32,7 @@ final class HeavyWrites {
     /// Limit on the heap that waiting writes hold. Further writes are refused.
     private static final long WAITING_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
 
-    private static final int OPERATION_BYTES = 128;
-    private static final int CALL_BYTES = 2 << 10;
-
-    /// Four times the usual cost of a unit, so that a slow or cold node does not refuse too early.
-    private static final long UNIT_NANOS = 2_000;
-
+    private final GroupHandle group;
     private final WorkLimits limits;
     private final Duration timeout;
     private final Executor lane;
@@ -65,17 +48,17 @@ final class HeavyWrites {
 
     /// @param timeout how long a write may wait, apart from its pauses
     /// @param lane the tenant's scan threads
-    HeavyWrites(WorkLimits limits, Duration timeout, Executor lane) {
+    HeavyWrites(GroupHandle group, WorkLimits limits, Duration timeout, Executor lane) {
+        this.group = group;
         this.limits = limits;
         this.timeout = timeout;
         this.lane = lane;
     }
 
-    /// Proposes a command or refuses it; `answer` learns which.
-    ///
-    /// @param txn the command's request, as a transaction
-    void propose(Command command, TxnRequest txn, CommandAnswer<?> answer, PacedRead.Where where) {
-        Write write = new Write(command, txn, answer, where);
+    /// Proposes a command or refuses it, as [WritePacer#propose] describes.
+    void propose(
+            WriteWork work, Reply<?> reply, Proposer.Completion completion, Runnable onRefusal) {
+        Write write = new Write(work, reply, completion, onRefusal);
         boolean fits;
         synchronized (this) {
             fits = waitingBytes == 0 || waitingBytes + write.bytes <= WAITING_BYTES_MAX;
@@ -87,7 +70,7 @@ final class HeavyWrites {
         if (fits) {
             advance();
         } else {
-            answer.failed(ProposalFailure.TOO_MANY_REQUESTS);
+            completion.failed(ProposalFailure.TOO_MANY_REQUESTS);
         }
     }
 
@@ -118,7 +101,7 @@ final class HeavyWrites {
 
     private void decide(Write write) {
         try {
-            if (!write.answer.reply().isWanted() || System.nanoTime() - write.deadlineNanos > 0) {
+            if (!write.reply.isWanted() || System.nanoTime() - write.deadlineNanos > 0) {
                 write.refuse(ErrorMapper.status(ProposalFailure.TIMED_OUT));
             } else {
                 admit(write, write.estimate());
@@ -198,56 +181,27 @@ final class HeavyWrites {
 
     /// A write from its arrival to its outcome. Used by one thread at a time.
     private final class Write implements Proposer.Completion {
-        private final Command command;
-        private final TxnRequest txn;
-        private final TxnWork work;
-        private final CommandAnswer<?> answer;
-        private final PacedRead.Where where;
+        private final WriteWork work;
+        private final Reply<?> reply;
+        private final Proposer.Completion completion;
+        private final Runnable onRefusal;
         private final long bytes;
         private long deadlineNanos = System.nanoTime() + timeout.toNanos();
         private long paidUnits;
         private long sentUnits;
 
-        Write(Command command, TxnRequest txn, CommandAnswer<?> answer, PacedRead.Where where) {
-            this.command = command;
-            this.txn = txn;
-            this.work = new TxnWork(txn);
-            this.answer = answer;
-            this.where = where;
-            this.bytes =
-                    CALL_BYTES
-                            + command.getSerializedSize()
-                            + (long) work.operations() * OPERATION_BYTES;
+        Write(WriteWork work, Reply<?> reply, Proposer.Completion completion, Runnable onRefusal) {
+            this.work = work;
+            this.reply = reply;
+            this.completion = completion;
+            this.onRefusal = onRefusal;
+            this.bytes = work.heapBytes();
         }
 
-        /// @throws RefusalException if the write would store more than nodes have memory for
         long estimate() {
-            int keyspace = where.keyspace();
-            try (ReadView view = where.node().store().view()) {
-                if (!isPermitted(view)) {
-                    // Applying refuses it. An estimate would reveal something about the keys.
-                    return work.fixedUnits();
-                }
-                KeptValues kept = new KeptValues(txn);
-                if (!kept.areFew(where.recordBytesMax()) && !kept.fit(view, keyspace)) {
-                    throw new RefusalException(Refusal.REQUEST_TOO_LARGE);
-                }
-                ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-                long beganNanos = threads.getCurrentThreadCpuTime();
-                return work.estimate(
-                        view.keyspace(keyspace),
-                        limits.writeMax(),
-                        () -> (threads.getCurrentThreadCpuTime() - beganNanos) / UNIT_NANOS);
+            try (ReadView view = group.store().view()) {
+                return work.estimate(view, limits.writeMax());
             }
-        }
-
-        private boolean isPermitted(ReadView view) {
-            AuthState auth = view.auth(where.keyspace());
-            Requester requester =
-                    new Requester(
-                            command.getRequester().getName(),
-                            command.getRequester().getAuthRevision());
-            return new Permissions(auth, requester).txn(txn, (_, _) -> true) == null;
         }
 
         void pause(long nanos) {
@@ -267,26 +221,27 @@ final class HeavyWrites {
                 waitingBytes -= bytes;
                 inFlight += units;
             }
-            where.node().proposer().propose(command, this);
+            group.proposer().propose(work.command(), this);
         }
 
         void refuse(Status status) {
             synchronized (HeavyWrites.this) {
                 waitingBytes -= bytes;
             }
-            answer.reply().fail(status);
+            onRefusal.run();
+            reply.fail(status);
         }
 
         @Override
         public void done(Outcome outcome) {
             landed();
-            answer.done(outcome);
+            completion.done(outcome);
         }
 
         @Override
         public void failed(ProposalFailure failure) {
             landed();
-            answer.failed(failure);
+            completion.failed(failure);
         }
 
         private void landed() {

@@ -1,6 +1,5 @@
-package io.lattice.gateway.kv;
+package io.lattice.gateway.rpc;
 
-import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.statemachine.txn.TxnWork;
 
 /// Bounds on the work of writes, in the units of [TxnWork]. One thread applies the writes of all

@@ -1,0 +1,53 @@
+package io.lattice.gateway.rpc;
+
+import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.proto.command.Command;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Proposes the writes of a group's clients. A write that may take long to apply goes through its
+/// tenant's [HeavyWrites]; all others go straight to the proposer. Thread-safe.
+public final class WritePacer {
+    private final GroupHandle group;
+    private final RequestLimits limits;
+    private final WorkLimits workLimits;
+    private final FairExecutor scans;
+    private final Map<Integer, HeavyWrites> byKeyspace = new ConcurrentHashMap<>();
+
+    /// @param scans runs the estimates
+    public WritePacer(GroupHandle group, RequestLimits limits, FairExecutor scans) {
+        this.group = group;
+        this.limits = limits;
+        this.workLimits = new WorkLimits(limits);
+        this.scans = scans;
+    }
+
+    /// Proposes a command or refuses it, and responds to the client in both cases.
+    public void propose(Command command, CommandAnswer<?> answer) {
+        propose(command, answer.reply(), answer, () -> {});
+    }
+
+    /// Proposes a command or refuses it.
+    ///
+    /// @param reply receives a refusal
+    /// @param completion receives the outcome of a command that is proposed
+    /// @param onRefusal runs before a refusal is sent
+    public void propose(
+            Command command, Reply<?> reply, Proposer.Completion completion, Runnable onRefusal) {
+        int keyspace = command.getKeyspace();
+        WriteWork work = WriteWork.ifHeavy(command, group.auth(keyspace), workLimits, limits);
+        if (work == null) {
+            group.proposer().propose(command, completion);
+            return;
+        }
+        byKeyspace
+                .computeIfAbsent(
+                        keyspace,
+                        _ ->
+                                new HeavyWrites(
+                                        group, workLimits, limits.timeout(), scans.of(keyspace)))
+                .propose(work, reply, completion, onRefusal);
+    }
+}
