@@ -207,6 +207,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             leader = line.awaitPut(calls, header.getRevision());
             header = calls.header(leader.getModRevision());
         }
+        client.place().take(leader.getSerializedSize());
         client.send(leads(header, leader));
         try (KeyEvents events =
                 calls.watch(leader.getKey(), ByteString.EMPTY, header.getRevision() + 1)) {

@@ -67,6 +67,7 @@ record WaitQueue(ByteString prefix) {
         RangeRequest lastOfThem =
                 first().setSortOrder(RangeRequest.SortOrder.DESCEND)
                         .setMaxCreateRevision(lastBefore)
+                        .setKeysOnly(true)
                         .build();
         // Zero is no bound; and nobody can have come then.
         while (lastBefore > 0) {
@@ -74,7 +75,7 @@ record WaitQueue(ByteString prefix) {
             if (found.getKvsCount() == 0) {
                 return;
             }
-            place.take();
+            place.take(found.getSerializedSize());
             awaitDeletion(calls, found.getKvs(0).getKey(), found.getHeader().getRevision());
         }
     }

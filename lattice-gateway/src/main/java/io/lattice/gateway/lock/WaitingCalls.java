@@ -50,8 +50,11 @@ public final class WaitingCalls {
 
     /// A call's place among those that wait. Belongs to the call's thread.
     static final class Place {
+        /// The heap that one place stands for.
+        private static final int PLACE_BYTES = 16 << 10;
+
         private final Share places;
-        private boolean taken;
+        private long taken;
 
         private Place(Share places) {
             this.places = places;
@@ -59,23 +62,32 @@ public final class WaitingCalls {
 
         /// Takes the place if the call does not have it yet, and returns whether it has it now.
         boolean tryTake() {
-            taken = taken || places.tryTake(1);
-            return taken;
+            if (taken == 0 && places.tryTake(1)) {
+                taken = 1;
+            }
+            return taken > 0;
         }
 
         /// @throws StatusRuntimeException if the tenant has no place left
         void take() {
-            if (!taken) {
-                places.take(1);
-                taken = true;
+            take(0);
+        }
+
+        /// Takes further places for a large key or value that the call keeps while it waits.
+        ///
+        /// @throws StatusRuntimeException if the tenant has too few places left
+        void take(int keptBytes) {
+            // The watch has a copy of the key.
+            long missing = 1 + 2L * keptBytes / PLACE_BYTES - taken;
+            if (missing > 0) {
+                places.take(missing);
+                taken += missing;
             }
         }
 
         private void release() {
-            if (taken) {
-                taken = false;
-                places.release(1);
-            }
+            places.release(taken);
+            taken = 0;
         }
     }
 

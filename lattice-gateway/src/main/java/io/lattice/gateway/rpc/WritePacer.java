@@ -14,7 +14,10 @@ public final class WritePacer {
     private final RequestLimits limits;
     private final WorkLimits workLimits;
     private final FairExecutor scans;
-    private final Map<Integer, HeavyWrites> byKeyspace = new ConcurrentHashMap<>();
+    private final Map<Lane, HeavyWrites> lanes = new ConcurrentHashMap<>();
+
+    /// Changes of users have a lane of their own, so that a user's flood cannot prevent its deletion.
+    private record Lane(int keyspace, boolean auth) {}
 
     /// @param scans runs the estimates
     public WritePacer(GroupHandle group, RequestLimits limits, FairExecutor scans) {
@@ -42,9 +45,8 @@ public final class WritePacer {
             group.proposer().propose(command, completion);
             return;
         }
-        byKeyspace
-                .computeIfAbsent(
-                        keyspace,
+        lanes.computeIfAbsent(
+                        new Lane(keyspace, command.hasAuth()),
                         _ ->
                                 new HeavyWrites(
                                         group, workLimits, limits.timeout(), scans.of(keyspace)))

@@ -16,6 +16,8 @@ import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.TxnWork;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -118,11 +120,15 @@ final class WriteWork {
         long beganNanos = threads.getCurrentThreadCpuTime();
         LongSupplier elapsed = () -> (threads.getCurrentThreadCpuTime() - beganNanos) / UNIT_NANOS;
         LeaseReader leases = new LeaseReader(view, keyspace);
+        // Applying checks each lease once too. The first lease that is forbidden ends the check.
+        Set<Long> checked = new HashSet<>();
         boolean permitted =
                 isPermitted(
                         auth,
                         (lease, spans) ->
-                                elapsed.getAsLong() <= limit && leases.allWithin(lease, spans));
+                                !checked.add(lease)
+                                        || (elapsed.getAsLong() <= limit
+                                                && leases.allWithin(lease, spans)));
         if (!permitted || command.hasLeaseRevoke()) {
             // Only the check counts. More would reveal something about keys that are forbidden.
             return Math.max(txnWork.fixedUnits(), elapsed.getAsLong());

@@ -134,6 +134,8 @@ final class TenantLimitsTest {
             backend_quota_bytes = 1048576
             [tenants.tenant.revoked]
             [tenants.tenant.spans]
+            [tenants.tenant.observers]
+            waiters_max = 1
             """;
 
     @TempDir static Path root;
@@ -503,6 +505,21 @@ final class TenantLimitsTest {
         assertThat(outcome(() -> attach(app, "k3", foreign)).getCode())
                 .isEqualTo(Status.Code.PERMISSION_DENIED);
         assertThat(count(login(tenant, "root")).getCount()).isEqualTo(1);
+    }
+
+    @Test
+    void anObserverOfALongKeyNeedsFurtherPlaces() {
+        Channel tenant = tenant("observers");
+        put(tenant, "election/" + "k".repeat(100_000), 1);
+
+        var leaders =
+                ElectionGrpc.newBlockingStub(tenant)
+                        .observe(
+                                LeaderRequest.newBuilder()
+                                        .setName(copyFromUtf8("election"))
+                                        .build());
+
+        assertRefused(outcome(leaders::next), "tenants.tenant.observers.waiters_max");
     }
 
     private static void attach(Channel tenant, String key, long lease) {

@@ -3,7 +3,6 @@ package io.lattice.statemachine.apply;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.statemachine.auth.TokenListener;
-import io.lattice.statemachine.count.CountTree;
 import io.lattice.statemachine.count.KeyCounts;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.keyspace.Operations;
@@ -287,18 +286,13 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /// About how many bytes a keyspace takes, see [RocksStore#rangeBytes]. Long keys count at least with
-    /// their uncompressed size: one key of each block stays on the heap, which the quota has to bound.
+    /// About how many bytes a keyspace takes, see [RocksStore#rangeBytes].
     ///
     /// @param memory whether what is not in tables yet counts, by a rougher estimate
     public long keyspaceBytes(int keyspace, boolean memory) {
         try (ReadView _ = view()) {
-            byte[] lower = KeyCodec.keyspaceStart(keyspace);
-            byte[] upper = KeyCodec.keyspaceEnd(keyspace);
-            CountTree tree = counts.newest().tree();
-            return Math.max(
-                    store.rangeBytes(lower, upper, memory),
-                    tree == null ? 0 : CountTree.BLOCK_KEYS * tree.longKeyBytes(lower, upper));
+            return store.rangeBytes(
+                    KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace), memory);
         }
     }
 

@@ -17,43 +17,44 @@ public final class CountTree {
     /// Blocks with as many keys or fewer are merged with their neighbour, if there is room.
     private static final int SPARSE_KEYS = BLOCK_KEYS / 4;
 
-    /// The usual length of a block's first key, at most. Bytes beyond it are counted.
-    private static final int SHORT_KEY_BYTES = 256;
+    /// Limit on the key at which a block begins, because that key stays on the heap.
+    static final int BOUNDARY_BYTES_MAX = 256;
 
     private static final int HEAVIER_MAX = 3;
     private static final int INNER_HEAVIER_MAX = 2;
 
     private final byte[] from;
     private final int own;
+
+    /// Keys that do not make the block crowded. It is above zero for a block that could not be divided.
+    private final int slack;
+
     private final @Nullable CountTree left;
     private final @Nullable CountTree right;
     private final int blocks;
     private final int mostInBlock;
     private final long keys;
-    private final long longKeyBytes;
 
-    private CountTree(byte[] from, int own, @Nullable CountTree left, @Nullable CountTree right) {
+    private CountTree(
+            byte[] from, int own, int slack, @Nullable CountTree left, @Nullable CountTree right) {
         this.from = from;
         this.own = own;
+        this.slack = slack;
         this.left = left;
         this.right = right;
         this.blocks = 1 + blocksOf(left) + blocksOf(right);
         this.mostInBlock =
                 Math.max(
-                        own,
+                        own - slack,
                         Math.max(
                                 left == null ? 0 : left.mostInBlock,
                                 right == null ? 0 : right.mostInBlock));
         this.keys = own + keysOf(left) + keysOf(right);
-        this.longKeyBytes =
-                Math.max(0, from.length - SHORT_KEY_BYTES)
-                        + longKeyBytesOf(left)
-                        + longKeyBytesOf(right);
     }
 
     /// One block for all keys.
     static CountTree ofOneBlock(int keys) {
-        return new CountTree(new byte[0], keys, null, null);
+        return new CountTree(new byte[0], keys, 0, null, null);
     }
 
     private static int blocksOf(@Nullable CountTree tree) {
@@ -62,29 +63,6 @@ public final class CountTree {
 
     private static long keysOf(@Nullable CountTree tree) {
         return tree == null ? 0 : tree.keys;
-    }
-
-    private static long longKeyBytesOf(@Nullable CountTree tree) {
-        return tree == null ? 0 : tree.longKeyBytes;
-    }
-
-    /// Returns the heap that unusually long keys take as the beginnings of the blocks in a range.
-    public long longKeyBytes(byte[] lower, byte[] upper) {
-        return longKeyBytesBelow(upper) - longKeyBytesBelow(lower);
-    }
-
-    private long longKeyBytesBelow(byte[] key) {
-        long bytes = 0;
-        CountTree at = this;
-        while (at != null) {
-            if (Arrays.compareUnsigned(at.from, key) < 0) {
-                bytes += at.longKeyBytes - longKeyBytesOf(at.right);
-                at = at.right;
-            } else {
-                at = at.left;
-            }
-        }
-        return bytes;
     }
 
     /// A block and its place.
@@ -176,7 +154,7 @@ public final class CountTree {
     /// One of the blocks that have the most keys.
     Block fullest() {
         CountTree at = this;
-        while (at.own != mostInBlock) {
+        while (at.own - at.slack != mostInBlock) {
             CountTree before = at.left;
             CountTree behind = at.right;
             if (before != null && before.mostInBlock == mostInBlock) {
@@ -190,7 +168,7 @@ public final class CountTree {
         return block(at.from);
     }
 
-    /// How many keys there are in the fullest block.
+    /// How many keys there are in the fullest block, beyond its slack.
     int mostInBlock() {
         return mostInBlock;
     }
@@ -221,7 +199,7 @@ public final class CountTree {
         CountTree changed = plus(tree.right, key, more);
         return changed != null
                 ? tree.with(tree.left, changed)
-                : new CountTree(tree.from, tree.own + more, tree.left, tree.right);
+                : new CountTree(tree.from, tree.own + more, tree.slack, tree.left, tree.right);
     }
 
     /// Without a key. A block that is left with few is merged with the one before it.
@@ -242,6 +220,14 @@ public final class CountTree {
         return hasRoom ? merged.plus(key, block.keys) : less;
     }
 
+    /// Returns a short key at which a block can begin between two neighbouring keys. Returns null if
+    /// their common prefix is too long for that.
+    public static byte @Nullable [] boundary(byte[] previous, byte[] key) {
+        byte[] start =
+                key.length <= BOUNDARY_BYTES_MAX ? key : Arrays.copyOf(key, BOUNDARY_BYTES_MAX);
+        return Arrays.compareUnsigned(previous, start) < 0 ? start : null;
+    }
+
     /// Where a block is to begin.
     public static final class Start {
         private final byte[] key;
@@ -259,29 +245,35 @@ public final class CountTree {
     /// @param from where the block begins, or where one is to begin
     /// @param starts where the others are to begin
     /// @param total how many keys there are in the block
-    public CountTree divide(byte[] from, List<Start> starts, int total) {
+    /// @param whole whether the keys after the last start were examined too
+    public CountTree divide(byte[] from, List<Start> starts, int total, boolean whole) {
         CountTree divided = this;
         byte[] at = from;
         int left = total;
         for (Start start : starts) {
-            divided = put(divided, at, start.keysBefore);
+            divided = put(divided, at, start.keysBefore, slackOf(start.keysBefore));
             at = start.key;
             left -= start.keysBefore;
         }
-        return put(divided, at, left);
+        return put(divided, at, left, whole ? slackOf(left) : 0);
     }
 
-    private static CountTree put(@Nullable CountTree tree, byte[] from, int own) {
+    /// A block without a boundary among its keys is counted again only when it has doubled.
+    private static int slackOf(int keys) {
+        return keys > BLOCK_KEYS ? (int) Math.min(2L * keys, Integer.MAX_VALUE) : 0;
+    }
+
+    private static CountTree put(@Nullable CountTree tree, byte[] from, int own, int slack) {
         if (tree == null) {
-            return new CountTree(from, own, null, null);
+            return new CountTree(from, own, slack, null, null);
         }
         int order = Arrays.compareUnsigned(from, tree.from);
         if (order == 0) {
-            return new CountTree(tree.from, own, tree.left, tree.right);
+            return new CountTree(tree.from, own, slack, tree.left, tree.right);
         }
         return order < 0
-                ? tree.balancedWith(put(tree.left, from, own), tree.right)
-                : tree.balancedWith(tree.left, put(tree.right, from, own));
+                ? tree.balancedWith(put(tree.left, from, own, slack), tree.right)
+                : tree.balancedWith(tree.left, put(tree.right, from, own, slack));
     }
 
     private static @Nullable CountTree remove(@Nullable CountTree tree, byte[] from) {
@@ -307,7 +299,7 @@ public final class CountTree {
 
     /// This block between others.
     private CountTree with(@Nullable CountTree before, @Nullable CountTree behind) {
-        return new CountTree(from, own, before, behind);
+        return new CountTree(from, own, slack, before, behind);
     }
 
     /// The same where one side may have gained or lost a block.

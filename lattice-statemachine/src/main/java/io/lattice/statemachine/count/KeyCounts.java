@@ -83,7 +83,7 @@ public final class KeyCounts implements AutoCloseable {
     private final ArrayDeque<byte[]> tooHeavy = new ArrayDeque<>();
 
     private @Nullable Thread counter;
-    private boolean closing;
+    private volatile boolean closing;
 
     /// Knows nothing about the store's keys until [#start()].
     public KeyCounts(RocksStore store) {
@@ -100,7 +100,8 @@ public final class KeyCounts implements AutoCloseable {
     /// The entry being applied creates a live record. Apply thread.
     public void created(byte[] key, int recordBytes) {
         changes.created(key);
-        if (recordBytes >= LARGE_BYTES) {
+        // A block of long keys may have no boundary, and would be counted again and again.
+        if (recordBytes >= LARGE_BYTES && key.length <= CountTree.BOUNDARY_BYTES_MAX) {
             large.put(key, recordBytes);
         }
     }
@@ -240,14 +241,18 @@ public final class KeyCounts implements AutoCloseable {
                 counted.snapshot.passingCursor(
                         Family.CURRENT, counted.block.from(), end == null ? BEHIND_ALL : end)) {
             more = live.valid();
-            while (more && (inBlock > 0 || mayGoOn(counted, keys))) {
+            while (more && (inBlock > 0 ? !closing : mayGoOn(counted, keys))) {
                 bytes += live.valueLength();
-                live.next();
                 keys++;
                 inBlock++;
+                byte[] last =
+                        inBlock >= CountTree.BLOCK_KEYS || bytes >= BLOCK_BYTES ? live.key() : null;
+                live.next();
                 more = live.valid();
-                if (more && (inBlock == CountTree.BLOCK_KEYS || bytes >= BLOCK_BYTES)) {
-                    starts.add(new CountTree.Start(live.key(), inBlock));
+                byte[] boundary =
+                        more && last != null ? CountTree.boundary(last, live.key()) : null;
+                if (boundary != null) {
+                    starts.add(new CountTree.Start(boundary, inBlock));
                     inBlock = 0;
                     bytes = 0;
                 }
@@ -279,7 +284,7 @@ public final class KeyCounts implements AutoCloseable {
             }
             complete = known || whole;
             int total = whole ? keys : known ? block.keys() : UNCOUNTED;
-            tree = counted.since.applyTo(tree.divide(block.from(), starts, total));
+            tree = counted.since.applyTo(tree.divide(block.from(), starts, total, whole));
             if (complete) {
                 newest.replace(tree);
             }

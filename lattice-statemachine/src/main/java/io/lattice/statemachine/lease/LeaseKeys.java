@@ -32,6 +32,10 @@ final class LeaseKeys implements LeaseLinks {
     /// A longer key is not kept in memory, so that the limit on leases also bounds their heap.
     private static final int KEPT_KEY_BYTES_MAX = 256;
 
+    /// A permission check walks this many keys. A walk ends at the last key, while a seek would also
+    /// cross the deleted keys behind it.
+    private static final int WALKED_KEYS_MAX = 4;
+
     private final StoreReader store;
     private final Map<LeaseId, Stored> storedKeys = new HashMap<>();
     private final Map<LeaseId, List<byte[]>> attachedNow = new HashMap<>();
@@ -139,13 +143,16 @@ final class LeaseKeys implements LeaseLinks {
             return true;
         }
         Predicate<byte[]> isAttached = key -> goesWith(reader.header(key), lease);
+        Predicate<byte[]> fits =
+                key ->
+                        writable.endOfSpanWith(RecordCodec.userKey(key)) != null
+                                || !isAttached.test(key);
+        int count = storedCount(lease);
         boolean all =
-                (storedCount(lease) == 0
-                                || LeaseCoverage.isComplete(store, lease, writable, isAttached))
-                        && attachedNow.getOrDefault(lease, List.of()).stream()
-                                .allMatch(key ->
-                                        writable.endOfSpanWith(RecordCodec.userKey(key)) != null
-                                                || !isAttached.test(key));
+                (count <= WALKED_KEYS_MAX
+                                ? readStored(lease, count, fits)
+                                : LeaseCoverage.isComplete(store, lease, writable, isAttached))
+                        && attachedNow.getOrDefault(lease, List.of()).stream().allMatch(fits);
         if (all) {
             writers.note(lease);
         }

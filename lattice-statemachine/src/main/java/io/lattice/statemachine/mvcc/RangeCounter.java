@@ -173,17 +173,26 @@ final class RangeCounter {
         byte[] to = block.to() == null ? all.upper() : earlier(block.to(), all.upper());
         List<CountTree.Start> starts = new ArrayList<>();
         int[] found = {0};
+        int[] inBlock = {0};
+        byte[][] previous = {from};
         scanKeys(
                 KeyRange.between(from, to),
                 revision,
                 (live, header) -> {
-                    if (found[0] > 0 && found[0] % CountTree.BLOCK_KEYS == 0) {
-                        starts.add(new CountTree.Start(live, CountTree.BLOCK_KEYS));
+                    byte[] boundary =
+                            inBlock[0] < CountTree.BLOCK_KEYS
+                                    ? null
+                                    : CountTree.boundary(previous[0], live);
+                    if (boundary != null) {
+                        starts.add(new CountTree.Start(boundary, inBlock[0]));
+                        inBlock[0] = 0;
                     }
+                    previous[0] = live;
+                    inBlock[0]++;
                     found[0]++;
                     return true;
                 });
-        return then.divide(from, starts, found[0]);
+        return then.divide(from, starts, found[0], true);
     }
 
     private static byte[] later(byte[] one, byte[] other) {

@@ -7,7 +7,6 @@ import static io.lattice.statemachine.apply.Requests.put;
 import static io.lattice.statemachine.apply.Requests.range;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.lattice.proto.command.Command;
@@ -31,7 +30,6 @@ import io.lattice.statemachine.txn.RefusalException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +37,6 @@ import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -214,22 +211,6 @@ final class StateStoreTest {
             reclaim(driver);
 
             assertThat(driver.store().keyspaceBytes(KEYSPACE, false)).isLessThan(bytes / 16);
-        }
-    }
-
-    @Test
-    void longKeysThatCompressWellCountWithTheirFullSize() {
-        int keyBytes = 16 << 10;
-        try (StoreDriver driver = StoreDriver.create(root)) {
-            driver.apply(
-                    IntStream.range(0, 640)
-                            .mapToObj(i -> command(put("k".repeat(keyBytes) + i, "")))
-                            .toList());
-            driver.store().flush();
-
-            await().atMost(Duration.ofMinutes(1))
-                    .until(() -> driver.store().keyspaceBytes(KEYSPACE, false) > 500L * keyBytes);
-            assertThat(driver.store().keyspaceBytes(KEYSPACE + 1, false)).isZero();
         }
     }
 

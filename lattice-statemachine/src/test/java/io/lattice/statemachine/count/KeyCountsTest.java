@@ -109,6 +109,32 @@ final class KeyCountsTest {
         }
     }
 
+    /// The keys form three groups. Those of one group differ only after a long prefix.
+    @Test
+    void blocksBeginAtShortKeysHoweverLongTheirKeysAre() {
+        try (RocksStore store = RocksStore.open(root, OPTIONS);
+                KeyCounts counts = new KeyCounts(store)) {
+            counts.start();
+            WriteBuffer buffer = store.newBuffer();
+            for (int i = 0; i < 3_000; i++) {
+                byte[] key =
+                        KeyCodec.current(1, ByteString.copyFromUtf8(i % 3 + "-".repeat(2_000) + i));
+                buffer.put(Family.CURRENT, key, VALUE);
+                counts.created(key, VALUE.length);
+                model.add(key);
+            }
+            counts.write(buffer);
+            awaitRest(counts);
+
+            CountTree tree = tree(counts);
+            assertThat(tree.blocks()).isEqualTo(3);
+            assertThat(model)
+                    .allMatch(key -> tree.block(key).from().length <= CountTree.BOUNDARY_BYTES_MAX);
+            assertThat(tree.count(model.first(), model.last(), (from, to) -> scan(store, from, to)))
+                    .isEqualTo(2_999);
+        }
+    }
+
     /// Every other key, half of them before the counting begins.
     private void fill(RocksStore store) {
         WriteBuffer buffer = store.newBuffer();
