@@ -20,23 +20,28 @@ import (
 // This file has the abuses that a node must refuse.
 
 const (
-	// reopeningsMax is how often a refused tenant may find room again, because the space of the last
-	// round's junk is freed late.
+	// reopeningsMax is how often a tenant that has filled its quota may write again, because a
+	// follower measures a little later than the leader.
 	reopeningsMax = 1
 	// accessGrace is the time that a node may take to end the streams of a tenant without access.
 	accessGrace = 2 * time.Second
 )
 
 // disarmAlarms responds to each refusal for lack of space by disarming the alarm, without making room.
+// A refusal counts only once this abuse has stored the quota itself. An earlier one may be due to the
+// last round's junk, which each new leader measures until it has reclaimed the space.
 func disarmAlarms(ctx context.Context, s *session) error {
 	value := make([]byte, largeLength)
-	disarmed, reopened, beyond := false, 0, 0
+	disarmed, stored, reopened, beyond := false, 0, 0, 0
 	for ; ctx.Err() == nil; rest(ctx, refusedPause/2) {
 		_, _ = rand.Read(value)
 		_, err := s.Put(ctx, junkPrefix+uniqueName(), string(value))
 		if errors.Is(err, rpctypes.ErrNoSpace) {
-			disarmed = true
+			disarmed = stored >= quotaBytes
 			_, _ = s.AlarmDisarm(ctx, &clientv3.AlarmMember{})
+		}
+		if err == nil {
+			stored += len(value)
 		}
 		if err == nil && disarmed {
 			disarmed = false
