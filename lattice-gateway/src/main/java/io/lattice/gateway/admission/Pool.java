@@ -1,7 +1,5 @@
 package io.lattice.gateway.admission;
 
-import io.lattice.gateway.config.Capacity;
-import io.lattice.gateway.config.Limit;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntToLongFunction;

@@ -1,7 +1,5 @@
 package io.lattice.gateway.admission;
 
-import io.lattice.gateway.config.Capacity;
-import io.lattice.gateway.config.Limit;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;

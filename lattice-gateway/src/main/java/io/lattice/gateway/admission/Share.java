@@ -1,7 +1,6 @@
 package io.lattice.gateway.admission;
 
 import io.grpc.Status;
-import io.lattice.gateway.config.Capacity;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,13 @@
 package io.lattice.gateway.auth;
 
+import io.lattice.gateway.security.TokenKeys;
+import org.jspecify.annotations.Nullable;
+import java.time.Duration;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
-import io.lattice.gateway.config.LatticeConfig;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -19,6 +21,13 @@ public final class Authentication {
     private final AuthService service;
     private final Tokens tokens;
 
+    /// The configuration of authentication.
+    ///
+    /// @param certificateUsers whether a client certificate's common name identifies a user
+    /// @param jwt the keys of signed tokens, or null for simple tokens
+    /// @param defaultTenant the tenant of a signed token that names none
+    public record Settings(Duration tokenTtl, boolean certificateUsers, @Nullable TokenKeys jwt, String defaultTenant) {}
+
     /// @param gate what has to be linearizable has to pass it
     public Authentication(
             GroupHandle node,
@@ -26,11 +35,11 @@ public final class Authentication {
             LinearizableGate gate,
             RequestLimits limits,
             WritePacer writes,
-            LatticeConfig config,
+            Settings settings,
             Passwords passwords,
             Pools pools) {
-        this.tokens = tokens(node, config, pools.of(Limit.TOKENS));
-        this.gate = new AuthGate(node, gate, tokens, config.auth().certificateUsers());
+        this.tokens = tokens(node, settings, pools.of(Limit.TOKENS));
+        this.gate = new AuthGate(node, gate, tokens, settings.certificateUsers());
         this.service =
                 new AuthService(
                         node,
@@ -43,16 +52,16 @@ public final class Authentication {
                         pools.of(Limit.AUTH_BYTES));
     }
 
-    private static Tokens tokens(GroupHandle node, LatticeConfig config, Pool places) {
-        LatticeConfig.Auth auth = config.auth();
-        if (auth.jwt() != null) {
+    private static Tokens tokens(GroupHandle node, Settings settings, Pool places) {
+        
+        if (settings.jwt() != null) {
             return new SignedTokens(
-                    auth.jwt(),
-                    auth.tokenTtl(),
-                    config.tenants().defaultTenant(),
+                    settings.jwt(),
+                    settings.tokenTtl(),
+                    settings.defaultTenant(),
                     Clock.systemUTC());
         }
-        SimpleTokens simple = new SimpleTokens(auth.tokenTtl(), System::nanoTime, places);
+        SimpleTokens simple = new SimpleTokens(settings.tokenTtl(), System::nanoTime, places);
         node.tellOfTokens(simple);
         return simple;
     }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.observability.AuditLog;
+import io.lattice.gateway.audit.AuditLog;
 import io.lattice.proto.command.Command;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.Requester;

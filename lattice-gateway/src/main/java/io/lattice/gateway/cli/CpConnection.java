@@ -5,7 +5,7 @@ import io.lattice.cp.client.ControlPlaneClient;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.gateway.config.ConfigException;
 import io.lattice.gateway.config.ConfigLoader;
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.security.SwappableTls;
 import io.lattice.gateway.security.TlsFiles;

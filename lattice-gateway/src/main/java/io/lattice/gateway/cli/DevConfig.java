@@ -1,6 +1,6 @@
 package io.lattice.gateway.cli;
 
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.config.LatticeConfig;
 import java.util.List;
 import java.util.stream.Collectors;

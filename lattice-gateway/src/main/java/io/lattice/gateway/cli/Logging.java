@@ -15,7 +15,7 @@ import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.config.LatticeConfig.LogLevel;
 import io.lattice.gateway.config.LatticeConfig.Telemetry;
 import io.lattice.gateway.config.LogOutputs;
-import io.lattice.gateway.observability.AuditLog;
+import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.observability.JsonLines;
 import io.lattice.gateway.observability.PlainLines;
 import java.nio.file.Path;

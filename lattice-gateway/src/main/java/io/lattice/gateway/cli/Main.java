@@ -3,7 +3,7 @@ package io.lattice.gateway.cli;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.connections.EventLoops;
 import io.lattice.gateway.node.LatticeNode;
-import io.lattice.gateway.observability.VisibleText;
+import io.lattice.gateway.audit.VisibleText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;

@@ -1,5 +1,9 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
+import io.lattice.gateway.http.BrowserAccess;
+
 import io.lattice.gateway.config.ConfigException.Problem;
 import io.lattice.gateway.config.LatticeConfig.Admin;
 import io.lattice.gateway.config.LatticeConfig.Auth;
@@ -267,7 +271,7 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.LIMITS_WATCH_PROGRESS_INTERVAL),
                         settings.getOrDefault(ConfigKeys.LIMITS_GROUPS),
                         orElse(settings.get(ConfigKeys.LIMITS_STORE_THREADS), storeThreads()),
-                        Capacity.of(settings)),
+                        LimitKeys.read(settings)),
                 new Admin(
                         settings.getOrDefault(ConfigKeys.ADMIN_DRAIN_TIMEOUT),
                         settings.getOrDefault(ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT),

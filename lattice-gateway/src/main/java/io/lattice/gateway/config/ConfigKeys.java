@@ -1,5 +1,11 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
+import io.lattice.gateway.admission.Capacity;
+
+import io.lattice.gateway.http.BrowserAccess;
+
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.config.LatticeConfig.ClientCertificates;
 import io.lattice.gateway.config.LatticeConfig.ControlPlaneMode;
@@ -488,8 +494,8 @@ final class ConfigKeys {
 
     private static List<ConfigKey<?>> withLimits(ConfigKey<?>... keys) {
         List<ConfigKey<?>> all = new ArrayList<>(List.of(keys));
-        all.addAll(Limit.keysIn(Capacity.TENANTS_SECTION));
-        all.addAll(Limit.keysIn(Capacity.NODE_SECTION));
+        all.addAll(LimitKeys.in(Capacity.TENANTS_SECTION));
+        all.addAll(LimitKeys.in(Capacity.NODE_SECTION));
         return List.copyOf(all);
     }
 }

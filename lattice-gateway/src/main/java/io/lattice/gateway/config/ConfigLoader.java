@@ -1,5 +1,7 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
 import io.lattice.gateway.config.ConfigException.Problem;
 import io.lattice.gateway.config.LatticeConfig.ControlPlaneMode;
 import io.lattice.gateway.config.Settings.Place;

@@ -1,5 +1,7 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.config.LatticeConfig.Admin;
 import io.lattice.gateway.config.LatticeConfig.Cluster;

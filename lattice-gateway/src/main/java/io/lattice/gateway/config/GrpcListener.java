@@ -1,5 +1,9 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
+import io.lattice.gateway.http.BrowserAccess;
+
 import io.lattice.gateway.config.LatticeConfig.ClientCertificates;
 import io.lattice.gateway.security.TlsFiles;
 import java.net.URI;

@@ -1,5 +1,9 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
+import io.lattice.gateway.admission.Capacity;
+
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TokenKeys;
 import java.net.URI;

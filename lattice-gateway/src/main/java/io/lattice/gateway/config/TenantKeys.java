@@ -1,5 +1,7 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.admission.Capacity;
+
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import java.time.Duration;
 import java.util.List;
@@ -10,7 +12,7 @@ import java.util.stream.Stream;
 /// command line set no tenant's keys.
 final class TenantKeys {
     /// The section whose tables are tenants.
-    static final String SECTION = "tenants.tenant";
+    static final String SECTION = Capacity.TENANT_SECTIONS;
 
     private static final String ANY = "*";
 
@@ -56,7 +58,7 @@ final class TenantKeys {
                                     LEASE_TTL_MIN,
                                     LEASE_TTL_DEFAULT,
                                     LEASE_TTL_MAX),
-                            Limit.keysIn(SECTION + "." + ANY).stream())
+                            LimitKeys.in(SECTION + "." + ANY).stream())
                     .toList();
 
     private TenantKeys() {}

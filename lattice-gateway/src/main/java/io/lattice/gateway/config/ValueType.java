@@ -1,5 +1,7 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.InvalidPathException;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.etcd;
 
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

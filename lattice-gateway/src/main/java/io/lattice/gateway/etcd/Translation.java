@@ -1,6 +1,6 @@
 package io.lattice.gateway.etcd;
 
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.config.LogOutputs;
 import io.lattice.gateway.security.CipherSuites;

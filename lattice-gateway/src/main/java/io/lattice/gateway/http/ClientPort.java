@@ -11,7 +11,6 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
 import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.TenantAdmission;
-import io.lattice.gateway.config.BrowserAccess;
 import io.lattice.gateway.connections.ConnectionCount;
 import io.lattice.gateway.security.CertificateRequired;
 import io.lattice.gateway.security.PortTls;

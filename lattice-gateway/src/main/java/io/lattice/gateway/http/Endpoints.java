@@ -2,7 +2,6 @@ package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
-import io.lattice.gateway.config.BrowserAccess;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;

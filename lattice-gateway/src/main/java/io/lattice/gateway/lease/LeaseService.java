@@ -10,7 +10,7 @@ import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.raft.write.ProposalFailure;
 import io.lattice.gateway.raft.write.Proposer;

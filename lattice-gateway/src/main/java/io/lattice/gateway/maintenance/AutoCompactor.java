@@ -1,6 +1,6 @@
 package io.lattice.gateway.maintenance;
 
-import static io.lattice.gateway.observability.LogField.keyValue;
+import static io.lattice.gateway.audit.LogField.keyValue;
 
 import io.lattice.cp.policy.CompactionPolicy;
 import io.lattice.gateway.admission.Tenant;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.maintenance;
 
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.util.ArrayList;

@@ -11,7 +11,7 @@ import io.lattice.gateway.auth.Authentication;
 import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.config.LatticeConfig.ControlPlaneMode;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.corruption.CorruptionCheck;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.kv.PacedReads;
@@ -201,7 +201,7 @@ final class HostedGroup {
         requireLeader.start(node.watchHistory(), config.raft().electionTimeoutMax());
         this.authentication =
                 new Authentication(
-                        raft, headers, gate, limits, writes, config, node.passwords(), pools);
+                        raft, headers, gate, limits, writes, new Authentication.Settings(config.auth().tokenTtl(), config.auth().certificateUsers(), config.auth().jwt(), config.tenants().defaultTenant()), node.passwords(), pools);
         this.accessPolls =
                 node.looks()
                         .scheduleWithFixedDelay(

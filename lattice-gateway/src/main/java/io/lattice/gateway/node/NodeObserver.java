@@ -4,7 +4,7 @@ import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.observability.NodeSnapshot;
-import io.lattice.gateway.observability.PeerLink;
+import io.lattice.gateway.raft.metrics.PeerLink;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.gateway.raft.RaftMetrics;
 import io.lattice.gateway.raft.ratis.RaftView;

@@ -2,7 +2,7 @@ package io.lattice.gateway.node;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.config.InitialState;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.corruption.CorruptionCheck;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.node;
 
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.observability.TelemetryPorts;
 import io.lattice.gateway.security.PortTls;

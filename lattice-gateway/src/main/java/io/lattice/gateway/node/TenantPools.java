@@ -3,7 +3,7 @@ package io.lattice.gateway.node;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.raft.GroupHandle;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import java.util.List;

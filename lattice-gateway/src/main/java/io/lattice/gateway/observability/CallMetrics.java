@@ -1,5 +1,7 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.raft.metrics.DurationHistogram;
+
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;

@@ -1,5 +1,7 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.raft.metrics.LibraryMetrics;
+
 import com.codahale.metrics.MetricFilter;
 import com.google.common.base.Ascii;
 import io.prometheus.client.Collector;

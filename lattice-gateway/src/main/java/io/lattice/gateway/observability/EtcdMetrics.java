@@ -1,5 +1,9 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.raft.metrics.PeerLink;
+
+import io.lattice.gateway.raft.metrics.DurationHistogram;
+
 import io.lattice.gateway.health.HealthChecks;
 import io.lattice.gateway.health.HealthChecks.Check;
 import io.lattice.gateway.health.HealthChecks.Count;

@@ -1,5 +1,9 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.raft.metrics.PeerLink;
+
+import io.lattice.gateway.raft.metrics.DurationHistogram;
+
 import io.lattice.gateway.health.HealthChecks;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;

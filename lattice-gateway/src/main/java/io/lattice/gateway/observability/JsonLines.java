@@ -1,5 +1,9 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.audit.VisibleText;
+
+import io.lattice.gateway.audit.LogField;
+
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.encoder.EncoderBase;

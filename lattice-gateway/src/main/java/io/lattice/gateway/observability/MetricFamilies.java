@@ -1,5 +1,9 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.audit.VisibleText;
+
+import io.lattice.gateway.raft.metrics.DurationHistogram;
+
 import io.prometheus.client.Collector;
 import io.prometheus.client.Collector.MetricFamilySamples;
 import io.prometheus.client.Collector.MetricFamilySamples.Sample;

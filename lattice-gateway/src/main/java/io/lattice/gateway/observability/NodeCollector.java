@@ -1,5 +1,7 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.raft.metrics.DurationHistogram;
+
 import io.lattice.gateway.observability.NodeSnapshot.Consensus;
 import io.lattice.gateway.observability.NodeSnapshot.Tenant;
 import io.prometheus.client.Collector;

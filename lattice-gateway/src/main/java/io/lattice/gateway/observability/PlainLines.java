@@ -1,5 +1,7 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.audit.VisibleText;
+
 import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;

@@ -1,6 +1,8 @@
 package io.lattice.gateway.observability;
 
-import static io.lattice.gateway.observability.LogField.keyValue;
+import io.lattice.gateway.audit.RequestIds;
+
+import static io.lattice.gateway.audit.LogField.keyValue;
 
 import io.grpc.Metadata;
 import io.grpc.Status;

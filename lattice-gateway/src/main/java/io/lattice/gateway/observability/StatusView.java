@@ -1,5 +1,6 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.audit.VisibleText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,6 +1,8 @@
 package io.lattice.gateway.observability;
 
-import io.lattice.gateway.config.BrowserAccess;
+import io.lattice.gateway.raft.metrics.LibraryMetrics;
+
+import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.http.Limits;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.raft;
 
-import io.lattice.gateway.observability.DurationHistogram;
+import io.lattice.gateway.raft.metrics.DurationHistogram;
 import io.lattice.gateway.raft.log.DelayedSync;
 import io.lattice.gateway.raft.read.ApplyWait;
 import io.lattice.gateway.raft.read.ReadIndex;

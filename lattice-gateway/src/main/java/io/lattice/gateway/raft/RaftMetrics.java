@@ -1,8 +1,8 @@
 package io.lattice.gateway.raft;
 
-import io.lattice.gateway.observability.DurationHistogram;
-import io.lattice.gateway.observability.LibraryMetrics;
-import io.lattice.gateway.observability.PeerLink;
+import io.lattice.gateway.raft.metrics.DurationHistogram;
+import io.lattice.gateway.raft.metrics.LibraryMetrics;
+import io.lattice.gateway.raft.metrics.PeerLink;
 import io.lattice.gateway.raft.peer.PeerTraffic;
 import io.lattice.gateway.raft.ratis.RaftView;
 import io.lattice.gateway.raft.ratis.RatisRegistries;

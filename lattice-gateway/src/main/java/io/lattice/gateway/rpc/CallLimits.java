@@ -14,7 +14,7 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.admission.TenantMeter;
 import io.lattice.gateway.admission.Tenants;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
 import java.util.Objects;

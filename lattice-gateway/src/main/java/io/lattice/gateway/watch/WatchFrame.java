@@ -38,7 +38,7 @@ public final class WatchFrame {
     }
 
     /// A response without events, or with ones of its own.
-    static WatchFrame of(WatchResponse response) {
+    public static WatchFrame of(WatchResponse response) {
         byte[] encoded = response.toByteArray();
         return new WatchFrame(List.of(encoded), encoded.length);
     }
@@ -73,7 +73,7 @@ public final class WatchFrame {
     /// Sends frames, several as a packed message.
     ///
     /// @param frames at least one
-    static void send(List<WatchFrame> frames, Consumer<WatchFrame> call) {
+    public static void send(List<WatchFrame> frames, Consumer<WatchFrame> call) {
         WatchFrame first = frames.getFirst();
         if (frames.size() == 1) {
             call.accept(first);

@@ -1,5 +1,7 @@
 package io.lattice.gateway.wire;
 
+import io.lattice.gateway.connections.ReportingAllocator;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 

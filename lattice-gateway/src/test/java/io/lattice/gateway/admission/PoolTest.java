@@ -2,8 +2,6 @@ package io.lattice.gateway.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.gateway.config.Capacity;
-import io.lattice.gateway.config.Limit;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -1,7 +1,5 @@
 package io.lattice.gateway.admission;
 
-import io.lattice.gateway.config.Capacity;
-import io.lattice.gateway.config.Limit;
 import java.util.Map;
 
 /// Pools for tests of single parts.

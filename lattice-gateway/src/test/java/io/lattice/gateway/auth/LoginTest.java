@@ -3,7 +3,7 @@ package io.lattice.gateway.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.admission.TestPools;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import org.junit.jupiter.api.Test;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.admission.TestPools;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.rpc.Reply;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.cli;
 
-import static io.lattice.gateway.observability.LogField.keyValue;
+import static io.lattice.gateway.audit.LogField.keyValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +20,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.stub.MetadataUtils;
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.config.LatticeConfig.AuditLog;
 import io.lattice.gateway.config.LatticeConfig.LogLevel;
 import io.lattice.gateway.config.LatticeConfig.Telemetry;

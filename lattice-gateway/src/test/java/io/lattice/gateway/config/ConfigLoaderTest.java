@@ -1,5 +1,7 @@
 package io.lattice.gateway.config;
 
+import io.lattice.gateway.wire.HostPort;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

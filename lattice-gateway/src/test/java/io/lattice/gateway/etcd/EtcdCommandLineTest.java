@@ -3,7 +3,7 @@ package io.lattice.gateway.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lattice.gateway.config.HostPort;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.config.InitialState;
 import io.lattice.gateway.config.LatticeConfig;
 import io.lattice.gateway.security.DevCertificates;

@@ -7,7 +7,6 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
-import io.lattice.gateway.config.BrowserAccess;
 import io.lattice.gateway.security.DevCertificates;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.observability;
 
-import static io.lattice.gateway.observability.LogField.keyValue;
+import static io.lattice.gateway.audit.LogField.keyValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;

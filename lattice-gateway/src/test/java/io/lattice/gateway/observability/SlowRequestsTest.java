@@ -1,5 +1,7 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.audit.RequestIds;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;

@@ -1,5 +1,11 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.raft.metrics.PeerLink;
+
+import io.lattice.gateway.raft.metrics.LibraryMetrics;
+
+import io.lattice.gateway.raft.metrics.DurationHistogram;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;

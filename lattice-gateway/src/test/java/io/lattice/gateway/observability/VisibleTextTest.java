@@ -1,5 +1,9 @@
 package io.lattice.gateway.observability;
 
+import io.lattice.gateway.audit.VisibleText;
+
+import io.lattice.gateway.audit.AuditedFields;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;

@@ -67,7 +67,7 @@ public final class TestNode implements AutoCloseable {
     private final List<String> fatal;
 
     /// A node that is to be.
-    record Plan(RaftSettings raft, GroupSettings group) {
+    public record Plan(RaftSettings raft, GroupSettings group) {
         String nodeId() {
             return raft.node().nodeId();
         }
@@ -173,7 +173,7 @@ public final class TestNode implements AutoCloseable {
     }
 
     /// Settings with small segments, and almost no log kept behind a snapshot.
-    static Plan settings(Path root, String nodeId, List<PeerAddress> peers) {
+    public static Plan settings(Path root, String nodeId, List<PeerAddress> peers) {
         return new Plan(raft(root, nodeId, peers, peers.size() == 1), group(peers, List.of()));
     }
 
@@ -208,7 +208,7 @@ public final class TestNode implements AutoCloseable {
     }
 
     /// As [#settings(Path, String, List)] for a node of a group with listeners, to which others may come.
-    static Plan settings(
+    public static Plan settings(
             Path root, String nodeId, List<PeerAddress> voters, List<PeerAddress> listeners) {
         List<PeerAddress> all = Stream.concat(voters.stream(), listeners.stream()).toList();
         return new Plan(raft(root, nodeId, all, false), group(voters, listeners));
@@ -291,7 +291,7 @@ public final class TestNode implements AutoCloseable {
         return member;
     }
 
-    GroupHandle node() {
+    public GroupHandle node() {
         return node;
     }
 
@@ -305,7 +305,7 @@ public final class TestNode implements AutoCloseable {
         host.configure(settings.with(durability, Duration.ZERO).group());
     }
 
-    Plan settings() {
+    public Plan settings() {
         return settings;
     }
 

@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The nodes of one group that run in this JVM.
-final class TestNodes implements AutoCloseable {
-    static final Duration LIMIT = Duration.ofSeconds(60);
+public final class TestNodes implements AutoCloseable {
+    public static final Duration LIMIT = Duration.ofSeconds(60);
     private static final long SNAPSHOT_THRESHOLD = 300;
 
     private final Map<String, TestNode> running = new HashMap<>();
@@ -26,12 +26,12 @@ final class TestNodes implements AutoCloseable {
     private final long snapshotThreshold;
 
     /// @param plans of a node that is to be started, by its node id
-    TestNodes(Function<String, TestNode.Plan> plans) {
+    public TestNodes(Function<String, TestNode.Plan> plans) {
         this(plans, SNAPSHOT_THRESHOLD);
     }
 
     /// @param snapshotThreshold log entries between two checkpoints
-    TestNodes(Function<String, TestNode.Plan> plans, long snapshotThreshold) {
+    public TestNodes(Function<String, TestNode.Plan> plans, long snapshotThreshold) {
         this.plans = plans;
         this.snapshotThreshold = snapshotThreshold;
     }
@@ -47,12 +47,12 @@ final class TestNodes implements AutoCloseable {
         return node;
     }
 
-    TestNode start(String nodeId) throws Exception {
+    public TestNode start(String nodeId) throws Exception {
         return started(begin(nodeId));
     }
 
     /// Starts nodes that wait for each other.
-    void start(List<PeerAddress> addresses) throws Exception {
+    public void start(List<PeerAddress> addresses) throws Exception {
         List<TestNode.Beginning> beginning =
                 addresses.stream().map(address -> begin(address.nodeId())).toList();
         for (CompletableFuture<TestNode> node : beginning) {
@@ -60,7 +60,7 @@ final class TestNodes implements AutoCloseable {
         }
     }
 
-    Collection<TestNode> all() {
+    public Collection<TestNode> all() {
         return running.values();
     }
 
@@ -77,7 +77,7 @@ final class TestNodes implements AutoCloseable {
         return running.values().stream().filter(TestNode::leads).findFirst().orElse(null);
     }
 
-    TestNode awaitLeader() {
+    public TestNode awaitLeader() {
         return Objects.requireNonNull(await().atMost(LIMIT).until(this::leader, Objects::nonNull));
     }
 

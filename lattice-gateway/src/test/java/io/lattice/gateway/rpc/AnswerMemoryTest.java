@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.TestPools;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

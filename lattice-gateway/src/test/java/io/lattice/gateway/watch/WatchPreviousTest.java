@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.gateway.admission.TestPools;
-import io.lattice.gateway.config.Limit;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.command.Command;

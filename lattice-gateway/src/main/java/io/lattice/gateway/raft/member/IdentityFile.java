@@ -1,6 +1,5 @@
 package io.lattice.gateway.raft.member;
 
-import io.lattice.cp.agent.CpAgent;
 import io.lattice.gateway.files.TextFiles;
 import io.lattice.gateway.raft.log.DirectoryException;
 import io.lattice.statemachine.backup.RestoredState;
@@ -22,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param directories two
 record IdentityFile(List<Path> directories) {
+    /// The copy of the control plane's manifest, which may be written before the identity.
+    private static final String MANIFEST_COPY = "MANIFEST";
+
     private static final String NAME = "IDENTITY";
     private static final String SCRATCH_NAME = NAME + ".tmp";
 
@@ -68,7 +70,7 @@ record IdentityFile(List<Path> directories) {
                                     && !name.equals("lost+found")
                                     // The control plane's manifest is there before the node has its
                                     // place.
-                                    && !name.startsWith(CpAgent.COPY_NAME)
+                                    && !name.startsWith(MANIFEST_COPY)
                                     && !name.equals(RestoredState.FOLDER)
                                     && !name.startsWith(NAME))
                     .findFirst()

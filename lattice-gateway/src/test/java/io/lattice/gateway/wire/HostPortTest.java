@@ -1,4 +1,4 @@
-package io.lattice.gateway.config;
+package io.lattice.gateway.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

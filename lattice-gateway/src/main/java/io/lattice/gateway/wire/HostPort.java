@@ -1,4 +1,4 @@
-package io.lattice.gateway.config;
+package io.lattice.gateway.wire;
 
 import com.google.common.net.HostAndPort;
 import com.google.common.net.InetAddresses;
@@ -117,7 +117,7 @@ public record HostPort(String host, int port) {
     }
 
     /// As others may know it: to them a zone, which names an interface of this machine, means nothing.
-    HostPort fromElsewhere() {
+    public HostPort fromElsewhere() {
         return new HostPort(withoutZone(host), port);
     }
 

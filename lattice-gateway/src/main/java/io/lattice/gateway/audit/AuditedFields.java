@@ -1,4 +1,5 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.audit;
+
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -13,7 +14,7 @@ import java.util.Set;
 
 /// What of a request goes into the audit log: what it is about, by the names of fields that may be shown. Everything else is
 /// left out, so that a field that is added to the API later can't give a value or a password away.
-final class AuditedFields {
+public final class AuditedFields {
     private static final Set<String> SHOWN =
             Set.of(
                     "key",
@@ -43,7 +44,7 @@ final class AuditedFields {
     private AuditedFields() {}
 
     /// The shown fields of a request as `key=… range_end=…`, those of a txn's operations after their names.
-    static String of(Message request) {
+    public static String of(Message request) {
         AuditedFields audited = new AuditedFields();
         audited.add(request, 0);
         return audited.text.toString();

@@ -1,4 +1,4 @@
-package io.lattice.gateway.wire;
+package io.lattice.gateway.connections;
 
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;

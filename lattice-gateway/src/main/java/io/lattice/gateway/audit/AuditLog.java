@@ -1,6 +1,6 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.audit;
 
-import static io.lattice.gateway.observability.LogField.keyValue;
+import static io.lattice.gateway.audit.LogField.keyValue;
 
 import com.google.protobuf.Message;
 import io.grpc.Attributes;

@@ -1,4 +1,4 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.raft.metrics;
 
 /// What went between this node and another one since the start.
 ///

@@ -1,4 +1,4 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.raft.metrics;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -97,7 +97,7 @@ public final class DurationHistogram {
         }
 
         /// The same in fewer buckets: those from a bound on.
-        Reading from(double seconds) {
+        public Reading from(double seconds) {
             int first = 0;
             while (boundsSeconds.get(first) < seconds) {
                 first++;
@@ -115,7 +115,7 @@ public final class DurationHistogram {
     }
 
     /// The sum of several that have the same buckets.
-    static Reading sum(List<DurationHistogram> parts) {
+    public static Reading sum(List<DurationHistogram> parts) {
         Reading sum = null;
         for (DurationHistogram part : parts) {
             Reading reading = part.read();

@@ -1,4 +1,6 @@
-package io.lattice.gateway.watch;
+package io.lattice.gateway.observability;
+
+import io.lattice.gateway.watch.WatchFrame;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,13 +14,12 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.lattice.gateway.config.BrowserAccess;
+import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.health.NodeHealth;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.http.Limits;
-import io.lattice.gateway.observability.CallMetrics;
 import io.lattice.gateway.security.DevCertificates;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;

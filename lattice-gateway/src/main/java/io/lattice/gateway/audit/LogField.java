@@ -1,4 +1,4 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.audit;
 
 import org.jspecify.annotations.Nullable;
 

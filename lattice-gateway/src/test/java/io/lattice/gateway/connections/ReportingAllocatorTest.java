@@ -1,4 +1,4 @@
-package io.lattice.gateway.wire;
+package io.lattice.gateway.connections;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

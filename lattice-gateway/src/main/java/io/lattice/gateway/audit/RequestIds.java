@@ -1,4 +1,4 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.audit;
 
 import io.grpc.Metadata;
 import java.security.SecureRandom;
@@ -24,7 +24,7 @@ public final class RequestIds {
 
     /// The client's own name for the call, if it sent a short one in `x-request-id`, else one made up: unique for this process,
     /// and almost surely for all. One that is made up is put into the headers, so that the call keeps it. On the call's event loop.
-    String of(Metadata headers) {
+    public String of(Metadata headers) {
         String given = headers.get(GIVEN);
         if (given != null && !given.isEmpty() && given.length() <= GIVEN_CHARS_MAX) {
             return given;

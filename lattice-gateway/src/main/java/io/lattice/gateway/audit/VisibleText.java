@@ -1,4 +1,4 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.audit;
 
 import java.io.FilterWriter;
 import java.io.IOException;
@@ -43,7 +43,7 @@ public final class VisibleText {
     }
 
     /// Returns whether a code point is written as an escape.
-    static boolean isHidden(int c) {
+    public static boolean isHidden(int c) {
         if (c >= ' ' && c <= '~') {
             return false;
         }

@@ -1,4 +1,4 @@
-package io.lattice.gateway.config;
+package io.lattice.gateway.http;
 
 import java.util.List;
 import java.util.Map;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// @param hosts that requests in plain text may be addressed to; `*` for all. A page can reach the port under a name of its own, and would
 ///     count as one of the same origin
 public record BrowserAccess(List<String> origins, List<String> hosts) {
-    static final List<String> ANY = List.of("*");
+    public static final List<String> ANY = List.of("*");
 
     /// As in etcd by default.
     public static final BrowserAccess ALL = new BrowserAccess(ANY, ANY);

@@ -1,11 +1,14 @@
-package io.lattice.gateway.raft;
+package io.lattice.gateway.corruption;
+
+import io.lattice.gateway.raft.TestNodes;
+
+import io.lattice.gateway.raft.TestNode;
 
 import static io.lattice.gateway.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.auth.TestTenants;
-import io.lattice.gateway.corruption.CorruptionCheck;
 import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
 import io.lattice.gateway.raft.peer.DataHasher;
 import io.lattice.proto.peer.HashReply;

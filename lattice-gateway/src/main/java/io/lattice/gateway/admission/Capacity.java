@@ -1,4 +1,4 @@
-package io.lattice.gateway.config;
+package io.lattice.gateway.admission;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
 /// @param heapBytes the maximum heap, from which the defaults follow
 /// @param given the values that the configuration sets, by their full keys
 public record Capacity(long heapBytes, Map<String, Long> given) {
-    static final String NODE_SECTION = "limits";
-    static final String TENANTS_SECTION = "tenants";
+    public static final String NODE_SECTION = "limits";
+    public static final String TENANTS_SECTION = "tenants";
+
+    /// The prefix of the sections of single tenants.
+    public static final String TENANT_SECTIONS = "tenants.tenant";
 
     public Capacity {
         given = Map.copyOf(given);
@@ -26,20 +29,6 @@ public record Capacity(long heapBytes, Map<String, Long> given) {
         return new Capacity(Runtime.getRuntime().maxMemory(), Map.of());
     }
 
-    static Capacity of(Settings settings) {
-        List<String> sections = new ArrayList<>(List.of(NODE_SECTION, TENANTS_SECTION));
-        settings.tenants().forEach(tenant -> sections.add(TenantKeys.SECTION + "." + tenant));
-        Map<String, Long> given = new HashMap<>();
-        for (String section : sections) {
-            for (ConfigKey<Long> key : Limit.keysIn(section)) {
-                Long value = settings.get(key);
-                if (value != null) {
-                    given.put(key.name(), value);
-                }
-            }
-        }
-        return new Capacity(Runtime.getRuntime().maxMemory(), given);
-    }
 
     /// Returns the bound for all tenants of the node together.
     public Bound ofNode(Limit limit) {
@@ -49,7 +38,7 @@ public record Capacity(long heapBytes, Map<String, Long> given) {
 
     /// Returns a tenant's own bound, or null if only its share of the node's bound applies.
     public @Nullable Bound ofTenant(Limit limit, String tenant) {
-        for (String section : List.of(TenantKeys.SECTION + "." + tenant, TENANTS_SECTION)) {
+        for (String section : List.of(TENANT_SECTIONS + "." + tenant, TENANTS_SECTION)) {
             String key = section + "." + limit.key();
             Long value = given.get(key);
             if (value != null) {

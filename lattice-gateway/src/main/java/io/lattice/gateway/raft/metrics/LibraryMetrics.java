@@ -1,4 +1,4 @@
-package io.lattice.gateway.observability;
+package io.lattice.gateway.raft.metrics;
 
 import com.codahale.metrics.MetricRegistry;
 

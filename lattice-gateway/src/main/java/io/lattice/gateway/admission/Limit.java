@@ -1,4 +1,4 @@
-package io.lattice.gateway.config;
+package io.lattice.gateway.admission;
 
 import java.util.Arrays;
 import java.util.List;
@@ -68,12 +68,4 @@ public enum Limit {
         return byHeap.applyAsLong(heapBytes);
     }
 
-    ConfigKey<Long> keyIn(String section) {
-        long least = this == RESPONSE_BYTES ? 4 << 20 : 1;
-        return ConfigKey.optional(section + "." + key, ValueType.integer(least, 1L << 40));
-    }
-
-    static List<ConfigKey<Long>> keysIn(String section) {
-        return Arrays.stream(values()).map(limit -> limit.keyIn(section)).toList();
-    }
 }
