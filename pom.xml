@@ -14,7 +14,9 @@
     <module>ratis</module>
     <module>lattice-statemachine</module>
     <module>lattice-cp</module>
+    <module>lattice-raft</module>
     <module>lattice-gateway</module>
+    <module>lattice-server</module>
     <module>lattice-it</module>
   </modules>
 
@@ -62,7 +64,7 @@
     <!-- Tests are over before the second compiler pays off. Full collections, which growing memory brings, hold up the nodes in a test
     process for longer than an election takes. -->
     <lattice.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms1g -XX:+UseTransparentHugePages -XX:+PerfDisableSharedMem</lattice.test.flags>
-    <!-- Whether `make test` runs a module's tests together with the gateway's. -->
+    <!-- Whether `make test` runs a module's tests together with the server's. -->
     <lattice.tests.joined>false</lattice.tests.joined>
   </properties>
 
@@ -125,7 +127,17 @@
       </dependency>
       <dependency>
         <groupId>io.lattice</groupId>
+        <artifactId>lattice-raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lattice</groupId>
         <artifactId>lattice-gateway</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lattice</groupId>
+        <artifactId>lattice-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -338,7 +350,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- Tests that compute run beside those that wait: the state machine's and the control plane's in the gateway's processes. -->
+      <!-- Tests that compute run beside those that wait: those of all lower modules run in the server's processes. -->
       <id>joined</id>
       <activation>
         <property>
@@ -358,7 +370,7 @@
                     <goal>test-jar</goal>
                   </goals>
                   <configuration>
-                    <!-- The gateway has its own. -->
+                    <!-- The raft module supplies these. -->
                     <excludes>
                       <exclude>junit-platform.properties</exclude>
                       <exclude>logback-test.xml</exclude>

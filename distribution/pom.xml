@@ -16,7 +16,7 @@
   <dependencies>
     <dependency>
       <groupId>io.lattice</groupId>
-      <artifactId>lattice-gateway</artifactId>
+      <artifactId>lattice-server</artifactId>
     </dependency>
   </dependencies>
 

@@ -11,11 +11,14 @@
   <name>Lattice :: gateway</name>
 
   <properties>
-    <!-- The release build passes the git commit. -->
-    <lattice.commit>unknown</lattice.commit>
+    <lattice.tests.joined>true</lattice.tests.joined>
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>io.lattice</groupId>
+      <artifactId>lattice-raft</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.lattice</groupId>
       <artifactId>lattice-proto</artifactId>
@@ -27,30 +30,6 @@
     <dependency>
       <groupId>io.lattice</groupId>
       <artifactId>lattice-cp</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lattice</groupId>
-      <artifactId>lattice-ratis</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.dropwizard.metrics</groupId>
-      <artifactId>metrics-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>simpleclient</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>simpleclient_common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>simpleclient_dropwizard</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>simpleclient_hotspot</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -82,44 +61,8 @@
       <artifactId>netty-transport-classes-epoll</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-x86_64</classifier>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-aarch_64</classifier>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-tcnative-boringssl-static</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.bucket4j</groupId>
       <artifactId>bucket4j_jdk17-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tomlj</groupId>
-      <artifactId>tomlj</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>jul-to-slf4j</artifactId>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>
@@ -149,30 +92,25 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer-junit</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- For scripts/fuzz. -->
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lattice</groupId>
+      <artifactId>lattice-raft</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -181,7 +119,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <!-- They wait more than they compute, and the longest ones are in raft. -->
+              <!-- These tests wait more than they compute. -->
               <forkCount>4</forkCount>
               <runOrder>reversealphabetical</runOrder>
               <!-- For Jazzer. -->
@@ -195,83 +133,22 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- The modules above use this module's test fixtures. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>tests</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>joined</id>
-      <activation>
-        <property>
-          <name>joined</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <groupId>io.lattice</groupId>
-          <artifactId>lattice-statemachine</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.lattice</groupId>
-          <artifactId>lattice-cp</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <!-- scripts/fuzz starts Jazzer with this class path. -->
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>fuzz-class-path</id>
-                <phase>process-test-classes</phase>
-                <goals>
-                  <goal>build-classpath</goal>
-                </goals>
-                <configuration>
-                  <includeScope>test</includeScope>
-                  <outputFile>${project.build.directory}/test.classpath</outputFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-test</id>
-                <configuration>
-                  <dependenciesToScan>
-                    <dependency>io.lattice:lattice-statemachine:test-jar</dependency>
-                    <dependency>io.lattice:lattice-cp:test-jar</dependency>
-                  </dependenciesToScan>
-                  <!-- Tests that wait leave the processors to others. -->
-                  <forkCount>6</forkCount>
-                  <!-- Mixed, and the same each time. -->
-                  <runOrder>random</runOrder>
-                  <runOrderRandomSeed>1</runOrderRandomSeed>
-                  <properties>
-                    <configurationParameters>
-                      junit.jupiter.tempdir.factory.default = io.lattice.statemachine.MemoryFolders
-                    </configurationParameters>
-                  </properties>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -17,7 +17,7 @@
     </dependency>
     <dependency>
       <groupId>io.lattice</groupId>
-      <artifactId>lattice-gateway</artifactId>
+      <artifactId>lattice-server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.etcd</groupId>

@@ -8,7 +8,7 @@ import io.grpc.ServerInterceptor;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Limit;
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;

@@ -2,9 +2,9 @@ package io.lattice.gateway.auth;
 
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.gateway.rpc.CommandAnswer;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;

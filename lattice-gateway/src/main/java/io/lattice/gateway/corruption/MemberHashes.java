@@ -1,8 +1,8 @@
 package io.lattice.gateway.corruption;
 
 import io.lattice.gateway.admission.FairExecutor;
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.peer.DataHasher;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.peer.DataHasher;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import io.lattice.statemachine.apply.StoreUnavailableException;

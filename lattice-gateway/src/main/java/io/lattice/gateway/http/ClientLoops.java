@@ -1,8 +1,8 @@
 package io.lattice.gateway.http;
 
 import io.grpc.netty.NettyServerBuilder;
-import io.lattice.gateway.connections.ConnectionCount;
-import io.lattice.gateway.connections.CountedListeners;
+import io.lattice.raft.connections.ConnectionCount;
+import io.lattice.raft.connections.CountedListeners;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;

@@ -11,7 +11,7 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
 import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.TenantAdmission;
-import io.lattice.gateway.connections.ConnectionCount;
+import io.lattice.raft.connections.ConnectionCount;
 import io.lattice.gateway.security.CertificateRequired;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryMethods;

@@ -2,7 +2,7 @@ package io.lattice.gateway.kv;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;

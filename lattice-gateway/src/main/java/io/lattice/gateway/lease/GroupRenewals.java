@@ -1,10 +1,10 @@
 package io.lattice.gateway.lease;
 
 import io.lattice.gateway.admission.Route;
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.peer.LeaseRenewer;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.peer.LeaseRenewer;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseRenewed;

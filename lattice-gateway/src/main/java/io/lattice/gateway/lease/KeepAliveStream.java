@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Share;
-import io.lattice.gateway.raft.write.ProposalFailure;
+import io.lattice.raft.write.ProposalFailure;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveResponse;

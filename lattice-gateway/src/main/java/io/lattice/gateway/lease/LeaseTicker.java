@@ -1,9 +1,9 @@
 package io.lattice.gateway.lease;
 
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.ratis.RaftView;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.command.LeaseTicked;

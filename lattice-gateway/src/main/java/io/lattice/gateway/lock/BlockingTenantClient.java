@@ -8,7 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;

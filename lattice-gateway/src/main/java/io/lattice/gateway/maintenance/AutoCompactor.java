@@ -4,9 +4,9 @@ import static io.lattice.gateway.audit.LogField.keyValue;
 
 import io.lattice.cp.policy.CompactionPolicy;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.statemachine.apply.StoreUnavailableException;

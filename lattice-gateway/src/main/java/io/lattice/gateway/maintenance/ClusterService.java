@@ -2,7 +2,7 @@ package io.lattice.gateway.maintenance;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;

@@ -1,8 +1,8 @@
 package io.lattice.gateway.maintenance;
 
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.command.ChangeMembers;
 import io.lattice.proto.command.ClusterMember;

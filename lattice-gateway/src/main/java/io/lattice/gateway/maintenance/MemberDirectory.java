@@ -1,6 +1,6 @@
 package io.lattice.gateway.maintenance;
 
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.command.PublishMember;

@@ -4,7 +4,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;

@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
 

@@ -1,9 +1,9 @@
 package io.lattice.gateway.maintenance;
 
 import io.lattice.gateway.admission.Route;
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.ReadView;

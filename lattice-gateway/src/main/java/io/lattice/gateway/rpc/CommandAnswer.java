@@ -1,7 +1,7 @@
 package io.lattice.gateway.rpc;
 
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import java.util.function.Consumer;

@@ -7,7 +7,7 @@ import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.lattice.cp.cache.CacheState;
-import io.lattice.gateway.raft.write.ProposalFailure;
+import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.query.AnswerTooLargeException;
 import io.lattice.statemachine.query.ReadStoppedException;

@@ -2,9 +2,9 @@ package io.lattice.gateway.rpc;
 
 import io.github.bucket4j.Bucket;
 import io.grpc.Status;
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;

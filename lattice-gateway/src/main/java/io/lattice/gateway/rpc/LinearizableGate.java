@@ -3,7 +3,7 @@ package io.lattice.gateway.rpc;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.ManifestSource;
-import io.lattice.gateway.raft.read.ReadIndex;
+import io.lattice.raft.read.ReadIndex;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;

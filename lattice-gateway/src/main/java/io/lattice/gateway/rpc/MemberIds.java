@@ -1,6 +1,6 @@
 package io.lattice.gateway.rpc;
 
-import io.lattice.gateway.raft.GroupHandle;
+import io.lattice.raft.GroupHandle;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 

@@ -1,8 +1,8 @@
 package io.lattice.gateway.rpc;
 
 import io.lattice.gateway.admission.Share;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 
 /// Releases what a command took of its tenant's share when the command is no longer in flight. If it

@@ -1,8 +1,8 @@
 package io.lattice.gateway.rpc;
 
 import io.lattice.gateway.admission.FairExecutor;
-import io.lattice.gateway.raft.GroupHandle;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.Command;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,7 +1,7 @@
 package io.lattice.gateway.security;
 
 import io.grpc.util.AdvancedTlsX509TrustManager.SslSocketAndEnginePeerVerifier;
-import io.lattice.gateway.files.TextFiles;
+import io.lattice.raft.files.TextFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;

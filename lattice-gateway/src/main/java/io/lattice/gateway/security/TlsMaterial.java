@@ -1,6 +1,6 @@
 package io.lattice.gateway.security;
 
-import io.lattice.gateway.files.TextFiles;
+import io.lattice.raft.files.TextFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.wire;
 
-import io.lattice.gateway.connections.ReportingAllocator;
+import io.lattice.raft.connections.ReportingAllocator;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;

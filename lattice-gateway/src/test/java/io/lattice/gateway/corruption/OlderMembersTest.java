@@ -1,16 +1,16 @@
 package io.lattice.gateway.corruption;
 
-import io.lattice.gateway.raft.TestNodes;
+import io.lattice.raft.TestNodes;
 
-import io.lattice.gateway.raft.TestNode;
+import io.lattice.raft.TestNode;
 
-import static io.lattice.gateway.raft.TestNodes.LIMIT;
+import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.auth.TestTenants;
-import io.lattice.gateway.raft.member.GroupSettings.PeerAddress;
-import io.lattice.gateway.raft.peer.DataHasher;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.DataHasher;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.lattice.gateway.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.admission.Route;
-import io.lattice.gateway.raft.write.ProposalFailure;
-import io.lattice.gateway.raft.write.Proposer;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.LeaseRenewed;
 import io.lattice.proto.peer.RenewReply;

@@ -1,6 +1,6 @@
 package io.lattice.gateway.lease;
 
-import io.lattice.gateway.raft.write.ProposalFailure;
+import io.lattice.raft.write.ProposalFailure;
 import java.util.Collection;
 
 /// Writes down what a caller is told, behind the name that it has here.

@@ -1,6 +1,6 @@
 package io.lattice.it.cluster;
 
-import io.lattice.gateway.cli.Main;
+import io.lattice.server.cli.Main;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -102,7 +102,7 @@ public final class Tools {
                                 classPath.stream()
                                         .map(Path::toString)
                                         .collect(Collectors.joining(File.pathSeparator)),
-                                "io.lattice.gateway.cli.Main"));
+                                "io.lattice.server.cli.Main"));
         command.addAll(1, ClassCache.options(command, classPath));
         return command;
     }

@@ -15,7 +15,7 @@ enum Defect {
     /// A leader takes its own word for it that it leads.
     STALE_READ(
             new Detour(
-                    "io.lattice.gateway.raft.read.ReadIndex", "ReadRound.confirm", "confirmAlone")),
+                    "io.lattice.raft.read.ReadIndex", "ReadRound.confirm", "confirmAlone")),
 
     /// A watch stream now and then lacks an event.
     DROPPED_EVENT(
@@ -60,24 +60,24 @@ enum Defect {
     /// own log names it as a voter.
     EARLY_VOTER(
             new Detour(
-                    "io.lattice.gateway.raft.member.Promotions",
+                    "io.lattice.raft.member.Promotions",
                     "Leadership.hasStored",
                     "assumeStored"),
             new Detour(
-                    "io.lattice.gateway.raft.ratis.RatisCalls",
+                    "io.lattice.raft.ratis.RatisCalls",
                     "MemberRoles.follow",
                     "followNoLeader")),
 
     /// A promoted learner deletes its log and its store, and joins again.
     PROMOTION_DELETES(
             new Detour(
-                    "io.lattice.gateway.node.HostedGroups", "HostedGroup.hasLeader", "denyLeader"),
+                    "io.lattice.server.node.HostedGroups", "HostedGroup.hasLeader", "denyLeader"),
             new Detour(
-                    "io.lattice.gateway.node.HostedGroups",
+                    "io.lattice.server.node.HostedGroups",
                     "GroupMember.askWhetherGone",
                     "goneIfPromoted"),
             new Detour(
-                    "io.lattice.gateway.node.HostedGroups",
+                    "io.lattice.server.node.HostedGroups",
                     "RaftHost.release",
                     "deleteIfPromoted"));
 

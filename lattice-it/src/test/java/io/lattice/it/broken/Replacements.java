@@ -1,9 +1,9 @@
 package io.lattice.it.broken;
 
 import com.google.protobuf.ByteString;
-import io.lattice.gateway.raft.GroupMember;
-import io.lattice.gateway.raft.RaftHost;
-import io.lattice.gateway.raft.ratis.RaftView;
+import io.lattice.raft.GroupMember;
+import io.lattice.raft.RaftHost;
+import io.lattice.raft.ratis.RaftView;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.peer.LeaveReply;

@@ -104,7 +104,7 @@ class ReadOnlyMachineTest {
     private void install() throws IOException {
         Path lib = Files.createDirectories(home.resolve("lib/native")).getParent();
         Files.copy(
-                Tools.root().resolve("lattice-gateway/src/launcher/lattice"),
+                Tools.root().resolve("lattice-server/src/launcher/lattice"),
                 Files.createDirectory(home.resolve("bin")).resolve("etcd"));
         Files.createSymbolicLink(home.resolve("config"), Tools.root().resolve("config"));
         Files.createSymbolicLink(home.resolve("runtime"), Path.of(System.getProperty("java.home")));

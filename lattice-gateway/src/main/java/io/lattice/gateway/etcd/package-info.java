@@ -1,7 +1,0 @@
-/// etcd's command line, environment and configuration file: what they ask for becomes a configuration of Lattice.
-///
-/// Used by the thread that starts the process. Starts nothing itself.
-@NullMarked
-package io.lattice.gateway.etcd;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Holds the measurements that consensus records. The server module exports them.
-@NullMarked
-package io.lattice.gateway.raft.metrics;
-
-import org.jspecify.annotations.NullMarked;

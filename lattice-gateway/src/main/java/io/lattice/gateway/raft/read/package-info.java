@@ -1,5 +1,0 @@
-/// How reads are made linearizable: for many at once, by one proof of leadership. Knows no Ratis.
-@NullMarked
-package io.lattice.gateway.raft.read;
-
-import org.jspecify.annotations.NullMarked;

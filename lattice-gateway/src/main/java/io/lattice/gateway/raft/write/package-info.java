@@ -1,5 +1,0 @@
-/// How mutations become log entries: what waits, what is under way, and when the next entry is worth its cost. Knows no Ratis.
-@NullMarked
-package io.lattice.gateway.raft.write;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.gateway.raft.leader;
-
-import org.jspecify.annotations.NullMarked;

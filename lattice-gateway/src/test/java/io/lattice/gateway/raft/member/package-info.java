@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.gateway.raft.member;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,130 @@
+package io.lattice.raft;
+
+import io.lattice.raft.member.NodeSettings;
+import io.lattice.raft.member.RaftIdentity;
+import io.lattice.raft.peer.DataHasher;
+import io.lattice.raft.peer.LeaseRenewer;
+import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.write.ForwardedQueue.Forwarded;
+import io.lattice.proto.peer.Committed;
+import io.lattice.proto.peer.ForwardReply;
+import io.lattice.proto.peer.ForwardRequest;
+import io.lattice.proto.peer.HashReply;
+import io.lattice.proto.peer.HashRequest;
+import io.lattice.proto.peer.JoinReply;
+import io.lattice.proto.peer.JoinRequest;
+import io.lattice.proto.peer.LeaveReply;
+import io.lattice.proto.peer.LeaveRequest;
+import io.lattice.proto.peer.LoadReply;
+import io.lattice.proto.peer.ProbeReply;
+import io.lattice.proto.peer.RenewReply;
+import io.lattice.proto.peer.RenewRequest;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// What a node answers for a group that it isn't in, or not yet.
+///
+/// @param group null if none was named
+/// @param foundingVoters with which it would found the group now; none if it wouldn't
+/// @param addressOf the Raft address that it has for a voter, null if it has none
+/// @param restored names the restored state that the group begins or has begun with here; empty if there is none
+record AbsentGroup(
+        NodeSettings settings,
+        RaftIdentity identity,
+        @Nullable UUID group,
+        Supplier<List<String>> foundingVoters,
+        Function<String, @Nullable String> addressOf,
+        String restored)
+        implements PeerServer.Handler {
+    /// See `ProbeReply.membership_version`.
+    private static final int MEMBERSHIP_VERSION = 1;
+
+    @Override
+    public long term(String raftId) {
+        return 0;
+    }
+
+    @Override
+    public void committed(Committed told) {
+        // It has no log that could say so.
+    }
+
+    @Override
+    public void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
+        callback.accept(OptionalLong.empty());
+    }
+
+    @Override
+    public void forward(ForwardRequest request, Consumer<ForwardReply> callback) {
+        callback.accept(Forwarded.reply(ForwardReply.Result.NOT_APPENDED));
+    }
+
+    @Override
+    public ProbeReply probe() {
+        ProbeReply.Builder reply =
+                ProbeReply.newBuilder()
+                        .setRaftId(identity.raftId())
+                        .setClusterId(settings.clusterId().toString())
+                        .setCluster(settings.cluster())
+                        .setMembershipVersion(MEMBERSHIP_VERSION);
+        if (group == null) {
+            return reply.build();
+        }
+        List<String> founders = identity.founders().of(group);
+        List<String> voters = foundingVoters.get();
+        // A log without founders was joined, and a group that is being founded has written its
+        // founders before.
+        return reply.setFormed(!founders.isEmpty() || identity.founders().isLogMade(group))
+                .addAllFounders(founders)
+                .addAllVoters(voters)
+                .addAllVoterAddresses(
+                        voters.stream()
+                                .map(voter ->
+                                        Objects.requireNonNullElse(addressOf.apply(voter), ""))
+                                .toList())
+                .setRestored(restored)
+                .setPublicId(identity.founders().publicId(group))
+                .build();
+    }
+
+    @Override
+    public void join(JoinRequest request, Consumer<JoinReply> callback) {
+        callback.accept(
+                JoinReply.newBuilder()
+                        .setAccepted(false)
+                        .setReason("the group isn't open on this node")
+                        .build());
+    }
+
+    @Override
+    public void leave(LeaveRequest request, Consumer<LeaveReply> callback) {
+        callback.accept(LeaveReply.getDefaultInstance());
+    }
+
+    @Override
+    public LoadReply load() {
+        return LoadReply.getDefaultInstance();
+    }
+
+    @Override
+    public void stored(long index, LongConsumer callback) {
+        callback.accept(0);
+    }
+
+    @Override
+    public void hash(HashRequest request, Consumer<HashReply> callback) {
+        callback.accept(DataHasher.UNKNOWN);
+    }
+
+    @Override
+    public void renew(RenewRequest request, Consumer<RenewReply> callback) {
+        callback.accept(LeaseRenewer.UNDECIDED);
+    }
+}

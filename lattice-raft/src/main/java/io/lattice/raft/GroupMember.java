@@ -1,0 +1,493 @@
+package io.lattice.raft;
+
+import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.leader.LeakedRequests;
+import io.lattice.raft.leader.LedGroup;
+import io.lattice.raft.leader.LocalNode;
+import io.lattice.raft.leader.Watchdog;
+import io.lattice.raft.log.TermFile;
+import io.lattice.raft.member.GroupLeaver;
+import io.lattice.raft.member.GroupOpener;
+import io.lattice.raft.member.GroupSettings;
+import io.lattice.raft.member.Membership;
+import io.lattice.raft.member.NodeSettings;
+import io.lattice.raft.peer.GroupSender;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.ratis.CommitPusher;
+import io.lattice.raft.ratis.CommitTeller;
+import io.lattice.raft.ratis.LogAppenders;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.ratis.RatisCalls;
+import io.lattice.raft.read.ApplyWait;
+import io.lattice.raft.read.ReadIndex;
+import io.lattice.raft.write.Durability;
+import io.lattice.raft.write.Proposer;
+import io.lattice.raft.write.StoredAnswers;
+import io.lattice.proto.peer.LeaveReply;
+import io.lattice.proto.peer.LoadReply;
+import io.lattice.proto.peer.LogEnd;
+import io.lattice.proto.peer.ProbeReply;
+import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.raft.LogBounds;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
+
+/// This process' member of one Raft group, from its files on: how it comes into the group, is looked after, and leaves or closes.
+/// Made, ticked and closed by a [RaftHost]; what serves clients uses its [#node()]. Thread-safe.
+///
+/// All parts are there before Ratis opens the group; the [RaftView] tells them when it has. Whatever must end the process is reported
+/// to the host, which doesn't return to normal operation.
+public final class GroupMember {
+    /// How often the agreed peer URLs are read. The node needs them before it can serve.
+    private static final long PEER_URLS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final RaftHost.Parts host;
+    private final RatisCalls calls;
+    private final RaftView view;
+    private final LogAppenders appenders;
+    private final ApplyWait gate = new ApplyWait();
+    private final LatticeStateMachine stateMachine;
+    private final GroupHandle node;
+    private final Leadership leadership;
+    private final LedGroup led;
+    private final Membership membership;
+    private final Watchdog watchdog;
+    private final LeakedRequests leaked;
+    private final GroupOpener opening;
+    private final GroupLeaver leaving;
+    private final AbsentGroup absent;
+    private final PeerRequestHandler services;
+    private final GroupLog log;
+
+    private volatile GroupSettings group;
+    private volatile boolean stopping;
+    private volatile boolean opened;
+    private volatile boolean answering;
+
+    /// Used by the ticker only.
+    private long peerUrlsNanos = System.nanoTime() - PEER_URLS_NANOS;
+
+    /// Reads and, where a crash left it half written, mends the group's log.
+    ///
+    /// @throws IOException if a directory can't be used
+    GroupMember(RaftHost.Parts host, GroupSettings group) throws IOException {
+        this.host = host;
+        this.group = group;
+        NodeSettings settings = host.settings().node();
+        RaftGroupId groupId = RaftGroupId.valueOf(group.id());
+        PeerSender members = new GroupSender(groupId, host.members());
+        Duration electionTimeoutMax = host.settings().ratis().electionTimeoutMax();
+        this.view = new RaftView(host.identity().raftId());
+        this.leaked = new LeakedRequests(view, Watchdog.FORGOTTEN);
+        PeerTls tls = host.settings().tls();
+        long process = new SecureRandom().nextLong();
+        this.log = new GroupLog(host, group, view, members, this::maySyncLater, process);
+        TickerPauses pauses =
+                new TickerPauses(
+                        host.ticker(),
+                        callback -> guarded("what is due after a pause failed", callback),
+                        () -> stopping);
+        this.calls = host.ratis().calls(groupId);
+        this.appenders =
+                new LogAppenders(
+                        new CommitTeller(groupId.toByteString(), view.raftId(), host.members()));
+        Proposer proposer =
+                new Proposer(
+                        view,
+                        members,
+                        calls,
+                        new CommitPusher(appenders, pauses),
+                        host.settings().writes(),
+                        host.completions(),
+                        process);
+        StoredAnswers answers =
+                new StoredAnswers(
+                        view,
+                        members,
+                        () -> this.group.durability(),
+                        () ->
+                                appenders.storedByAll(
+                                        view.voters(), view.raftId(), view.committedIndex()),
+                        host.settings().writes().queueCommandsMax(),
+                        host.completions());
+        proposer.answerBy(answers);
+        appenders.onStored(answers::stored);
+        ReadIndex readIndex = new ReadIndex(view, members, gate, pauses);
+        appenders.beforeCommit(readIndex::recordCommitIndex);
+        ApplyEvents applications =
+                new ApplyEvents(group.name(), proposer, readIndex, gate, log.syncs(), host.fatal());
+        this.stateMachine =
+                new LatticeStateMachine(
+                        group.storeDirectory(settings.dataDirectory()),
+                        host.storeOptions().get(),
+                        new LogBounds(
+                                host.snapshotThresholdEntries(),
+                                host.settings().ratis().logRetainedEntries(),
+                                () -> host.load().get().getLeaderships()),
+                        log.found(),
+                        applications);
+        this.leadership =
+                new Leadership(calls, view, appenders::followers, electionTimeoutMax.toMillis());
+        this.led = new LedGroup(leadership, members, () -> this.group.voters());
+        this.membership =
+                new Membership(
+                        calls,
+                        view,
+                        readIndex,
+                        leadership,
+                        members,
+                        stateMachine::readyForNewcomer,
+                        electionTimeoutMax);
+        this.watchdog =
+                watchdog(
+                        new TermFile(log.folders().log()),
+                        proposer,
+                        members,
+                        applications::workedMs);
+        this.node =
+                new GroupHandle(
+                        view,
+                        proposer,
+                        readIndex,
+                        stateMachine,
+                        leadership,
+                        members,
+                        new RaftMetrics(view, applications),
+                        tls == null ? null : tls.schemes());
+        if (!group.fixed()) {
+            node.followManifest();
+        }
+        this.opening =
+                new GroupOpener(
+                        settings,
+                        host.identity(),
+                        groupId,
+                        this::group,
+                        calls,
+                        tls,
+                        electionTimeoutMax,
+                        () -> stopping);
+        this.leaving = new GroupLeaver(settings, host.identity(), log.folders(), members);
+        this.absent =
+                new AbsentGroup(
+                        settings,
+                        host.identity(),
+                        group.id(),
+                        opening::foundingVoters,
+                        opening::addressOf,
+                        opening.origin());
+        this.services = openServices(answers);
+    }
+
+    private Watchdog watchdog(
+            TermFile termFile, Proposer proposer, PeerSender members, LongSupplier appliedMs) {
+        return new Watchdog(
+                new LocalNode(
+                        view,
+                        termFile,
+                        appenders,
+                        appliedMs,
+                        proposer,
+                        members,
+                        leadership,
+                        host.fatal()),
+                view.raftId(),
+                host.settings().ratis().electionTimeoutMax(),
+                System.nanoTime());
+    }
+
+    private PeerRequestHandler openServices(StoredAnswers answers) {
+        return new PeerRequestHandler(
+                node,
+                calls,
+                answers,
+                membership,
+                this::group,
+                host.settings().writes().requestTimeout(),
+                this::formed,
+                () -> isOpen() ? host.load().get() : LoadReply.getDefaultInstance());
+    }
+
+    /// What this node says of its log.
+    private ProbeReply formed() {
+        LogEnd end = log.end();
+        ProbeReply.Builder formed =
+                absent.probe().toBuilder()
+                        .setMayVote(isOpen() && !host.identity().founders().isEmptied(group.id()));
+        return (end == null ? formed : formed.setEnd(end)).build();
+    }
+
+    /// Whether this node may confirm entries before it has synced them. Not as the leader while somebody without a vote has the data: what that
+    /// applies must be on a voter's disk, since only voters are asked for what others have lost.
+    private boolean maySyncLater() {
+        return group.durability() == Durability.ASYNC
+                && (!view.leads() || view.listeners().isEmpty());
+    }
+
+    GroupLog log() {
+        return log;
+    }
+
+    /// What serves clients uses of the group.
+    public GroupHandle node() {
+        return node;
+    }
+
+    /// Returns the cluster id that this group's clients see, or 0 if that follows from the cluster's name.
+    public long publicId() {
+        return host.identity().founders().publicId(group.id());
+    }
+
+    /// Opens the group and, on the first start, founds or joins it. Returns when this node is a member;
+    /// the group may not have a leader yet.
+    ///
+    /// A node that was removed while it was away does not know that from its log. So it asks first, and
+    /// puts its log and store aside if a leader confirms it.
+    ///
+    /// @return false if this node turned out to be no member, so that the group has to be opened again
+    boolean open() throws IOException, InterruptedException {
+        if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty()) && giveUpIfGone()) {
+            return false;
+        }
+        openDivision();
+        if (host.identity().founders().isFetching(group.id())
+                || (!view.isMember() && !view.hasHistory())) {
+            opening.join(view);
+            return true;
+        }
+        // Without history it has founded the log, perhaps while others founded one without it.
+        return opening.awaitUnlessGone(
+                () -> view.isMember() && (view.hasHistory() || view.leader() != null));
+    }
+
+    /// Opens the log that this node has of a group in which it is no longer wanted. It neither joins nor
+    /// waits for a leader.
+    ///
+    /// @return false if it has no log, or is out of the group already
+    boolean openToLeave() throws IOException, InterruptedException {
+        if (!log.wasPresent() || giveUpIfGone()) {
+            return false;
+        }
+        openDivision();
+        // A node that was never admitted knows no voter that could confirm its removal.
+        return !view.voters().current().isEmpty();
+    }
+
+    /// Puts log and store aside if a leader confirms that this node is out of the group, and returns
+    /// whether it did.
+    private boolean giveUpIfGone() throws IOException, InterruptedException {
+
+        OptionalLong goneFrom = opening.goneFrom();
+        if (goneFrom.isPresent()) {
+            leaving.giveUp(group, goneFrom.getAsLong());
+        }
+        return goneFrom.isPresent();
+    }
+
+    private void openDivision() throws IOException, InterruptedException {
+        // Ratis closes the state machine if it cannot open the files, and the caller reports that.
+        stateMachine.expectClose();
+        opening.enter(log.wasPresent());
+        opened = true;
+        if (!log.wasPresent()) {
+            log.folders().sync();
+        }
+        calls.committedBefore(stateMachine.committedBefore());
+        host.identity().founders().noteLogMade(group.id());
+        answering = true;
+        RaftServer.Division started = calls.division();
+        gate.advance(stateMachine.getLastAppliedTermIndex().getIndex());
+        synchronized (this) {
+            requireNotStopping();
+            stateMachine.expectNoClose();
+            view.open(started);
+            node.proposer().start(e -> host.fatal().accept("the proposer's thread died", e));
+        }
+    }
+
+    /// What stops closes the group, and expects that.
+    private void requireNotStopping() throws InterruptedException {
+        if (stopping) {
+            throw new InterruptedException("stopping");
+        }
+    }
+
+    /// Whether Ratis has closed the group, so that all that it has is on disk, or never had it.
+    boolean isFullyClosed() {
+        return view.isOpen() ? view.isClosed() : !opening.wasGiven();
+    }
+
+    /// The Raft address of a member or of a node that asks to be one, null if there is no such node.
+    @Nullable String addressOf(String raftId) {
+        if (!view.isOpen()) {
+            return null;
+        }
+        String address = view.addressOf(raftId);
+        return address == null ? membership.addressOf(raftId) : address;
+    }
+
+    /// Looks for what has waited too long, and returns whether something waits.
+    boolean tick(long now) {
+        if (stopping || !view.isOpen()) {
+            return false;
+        }
+        boolean[] waiting = {false};
+        guarded(
+                "a look at what waits failed",
+                () -> {
+                    waiting[0] = node.readIndex().tick(now);
+                    waiting[0] |= node.proposer().tick(now);
+                    waiting[0] |= gate.expire(now);
+                    watchdog.tick(now);
+                    leaked.tick(now);
+                    log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
+                    if (now - peerUrlsNanos >= PEER_URLS_NANOS) {
+                        peerUrlsNanos = now;
+                        node.learnPeerUrls();
+                    }
+                });
+        return waiting[0];
+    }
+
+    private void guarded(String what, Runnable action) {
+        try {
+            action.run();
+        } catch (RuntimeException | Error e) {
+            // The division closes at any moment when the node stops or leaves the group.
+            if (!stopping) {
+                host.fatal().accept(what, e);
+            }
+        }
+    }
+
+    /// Whether this node leads the group.
+    boolean leads() {
+        return !stopping && view.isReadyLeader();
+    }
+
+    /// The group as one that this node leads.
+    LedGroup led() {
+        return led;
+    }
+
+    /// Whether this node has lately given up the group's leadership because it couldn't do its work.
+    boolean wasRelieved() {
+        return leadership.wasRelieved();
+    }
+
+    /// Hands over leadership before this node stops; never fails.
+    CompletableFuture<Boolean> handOver() {
+        return leadership.leave();
+    }
+
+    /// Takes one step towards the wanted members if this node leads.
+    ///
+    /// @param voters node ids
+    /// @param listeners node ids
+    /// @param awaitAllVoters whether a voter keeps its vote until all wanted voters have theirs and keep
+    ///     up. Otherwise a majority of the remaining voters is enough
+    public void reconcile(
+            Collection<String> voters, Collection<String> listeners, boolean awaitAllVoters) {
+        membership.reconcile(voters, listeners, awaitAllVoters);
+    }
+
+    /// If this node leads, has all members be reached where they are to be.
+    ///
+    /// @param addresses "host:port" by node id
+    public void readdress(Map<String, String> addresses) {
+        membership.readdress(addresses);
+    }
+
+    /// Asks the voters whether this node is out of the group for good. Only a leader that proves to be one says so.
+    ///
+    /// @param wanted whether this node wants to be
+    /// @param gone gets the leader's reply if so, on any thread, perhaps more than once
+    public void askWhetherGone(boolean wanted, Consumer<LeaveReply> gone) {
+        leaving.ask(view.voters().current(), wanted, gone);
+    }
+
+    /// Puts what this node has of the group aside. It must be closed.
+    List<Path> putAside() throws IOException {
+        return leaving.putAside(group);
+    }
+
+    /// The group as this node is to have it.
+    GroupSettings group() {
+        return group;
+    }
+
+    /// When writes are acknowledged now.
+    public Durability durability() {
+        return group.durability();
+    }
+
+    /// Goes by other settings from now on, for who may join and when writes are acknowledged.
+    void configure(GroupSettings changed) {
+        group = changed;
+    }
+
+    /// Whether Ratis has the group and its log is known of on disk, so that others may ask for votes.
+    boolean isOpen() {
+        return answering;
+    }
+
+    LatticeStateMachine stateMachine() {
+        return stateMachine;
+    }
+
+    LogAppenders appenders() {
+        return appenders;
+    }
+
+    /// The leader's log has grown here, on disk.
+    void stored() {
+        calls.stored();
+    }
+
+    /// What other nodes are answered now.
+    PeerServer.Handler services() {
+        return view.isOpen() ? services : absent;
+    }
+
+    /// Takes no new requests, before consensus stops.
+    synchronized void beginStop() {
+        stopping = true;
+        answering = false;
+        stateMachine.expectClose();
+        node.readIndex().stop();
+        node.proposer().stop();
+    }
+
+    /// Ends what is left when consensus has stopped.
+    void endStop() {
+        leadership.close();
+        log.close();
+    }
+
+    /// Closes this group alone; its files stay as they are.
+    void close() throws IOException {
+        beginStop();
+        try {
+            if (opened) {
+                calls.removeGroup();
+            }
+        } finally {
+            endStop();
+        }
+    }
+}

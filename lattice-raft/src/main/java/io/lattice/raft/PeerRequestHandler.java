@@ -1,0 +1,190 @@
+package io.lattice.raft;
+
+import io.lattice.raft.member.AgreedPlace;
+import io.lattice.raft.member.GroupSettings;
+import io.lattice.raft.member.Membership;
+import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.write.LocalDivision;
+import io.lattice.raft.write.StoredAnswers;
+import io.lattice.proto.peer.Committed;
+import io.lattice.proto.peer.ForwardReply;
+import io.lattice.proto.peer.ForwardRequest;
+import io.lattice.proto.peer.HashReply;
+import io.lattice.proto.peer.HashRequest;
+import io.lattice.proto.peer.JoinReply;
+import io.lattice.proto.peer.JoinRequest;
+import io.lattice.proto.peer.LeaveReply;
+import io.lattice.proto.peer.LeaveRequest;
+import io.lattice.proto.peer.LoadReply;
+import io.lattice.proto.peer.ProbeReply;
+import io.lattice.proto.peer.RenewReply;
+import io.lattice.proto.peer.RenewRequest;
+import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.keyspace.AgreedMembers;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/// What this node answers to the others for a group that is open here.
+final class PeerRequestHandler implements PeerServer.Handler {
+    private final GroupHandle node;
+    private final LocalDivision division;
+    private final StoredAnswers answers;
+    private final Membership membership;
+    private final Supplier<GroupSettings> group;
+    private final Duration requestTimeout;
+    private final Supplier<ProbeReply> formed;
+    private final Supplier<LoadReply> load;
+
+    /// @param group as this node is to have it
+    /// @param formed what this node says of its log
+    /// @param load how much this process leads
+    PeerRequestHandler(
+            GroupHandle node,
+            LocalDivision division,
+            StoredAnswers answers,
+            Membership membership,
+            Supplier<GroupSettings> group,
+            Duration requestTimeout,
+            Supplier<ProbeReply> formed,
+            Supplier<LoadReply> load) {
+        this.node = node;
+        this.division = division;
+        this.answers = answers;
+        this.membership = membership;
+        this.group = group;
+        this.requestTimeout = requestTimeout;
+        this.formed = formed;
+        this.load = load;
+    }
+
+    @Override
+    public long term(String raftId) {
+        return raftId.equals(node.view().raftId()) ? node.view().term() : 0;
+    }
+
+    @Override
+    public void committed(Committed told) {
+        division.committed(new LogPosition(told.getTerm(), told.getIndex()));
+    }
+
+    @Override
+    public void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
+        node.readIndex()
+                .confirmLeadership(
+                        ageNanos, System.nanoTime() + requestTimeout.toNanos(), callback);
+    }
+
+    @Override
+    public void forward(ForwardRequest request, Consumer<ForwardReply> callback) {
+        node.proposer().forward(request, callback);
+    }
+
+    @Override
+    public ProbeReply probe() {
+        return formed.get().toBuilder().setStored(Math.max(0, node.view().flushedIndex())).build();
+    }
+
+    @Override
+    public void join(JoinRequest request, Consumer<JoinReply> callback) {
+        long publicId = formed.get().getPublicId();
+        admit(request, reply -> callback.accept(reply.toBuilder().setPublicId(publicId).build()));
+    }
+
+    private void admit(JoinRequest request, Consumer<JoinReply> callback) {
+        AgreedMembers agreed = node.agreedMembers();
+        if (agreed.isEmpty()) {
+            membership.join(request, group.get(), callback);
+            return;
+        }
+        AgreedPlace place = AgreedPlace.of(agreed, request, group.get());
+        if (place.refusal().isEmpty()) {
+            join(place, callback);
+            return;
+        }
+        withAddedAddress(
+                agreed,
+                request.getAddress(),
+                address ->
+                        join(
+                                AgreedPlace.of(
+                                        agreed,
+                                        request.toBuilder().setAddress(address).build(),
+                                        group.get()),
+                                callback));
+    }
+
+    /// Tells a node's address by the name or number by which a member was added there. The name service is waited for on another thread.
+    private static void withAddedAddress(
+            AgreedMembers agreed, String address, Consumer<String> callback) {
+        if (address.isEmpty() || agreed.vacant().isEmpty()) {
+            callback.accept(address);
+        } else {
+            Thread.ofVirtual()
+                    .name("resolve-member")
+                    .start(() -> callback.accept(AgreedPlace.addedAs(agreed, address)));
+        }
+    }
+
+    private void join(AgreedPlace place, Consumer<JoinReply> callback) {
+        if (place.refusal().isEmpty()) {
+            membership.join(place.request(), place.group(), callback);
+        } else {
+            callback.accept(membership.refuse(place.request(), place.refusal()));
+        }
+    }
+
+    @Override
+    public void leave(LeaveRequest request, Consumer<LeaveReply> callback) {
+        membership.confirmGone(
+                request,
+                requestTimeout,
+                reply -> {
+                    if (reply.getGone()) {
+                        tellRemoved(request, reply, callback);
+                    } else {
+                        callback.accept(reply);
+                    }
+                });
+    }
+
+    private void tellRemoved(
+            LeaveRequest request, LeaveReply reply, Consumer<LeaveReply> callback) {
+        AgreedMembers agreed = node.agreedMembers();
+        String raftId = request.getRaftId();
+        String nodeId = GroupHandle.Member.nodeOf(raftId);
+        withAddedAddress(
+                agreed,
+                request.getAddress(),
+                address ->
+                        callback.accept(
+                                reply.toBuilder()
+                                        .setRemoved(
+                                                !agreed.isEmpty()
+                                                        && agreed.placeOf(nodeId, raftId, address)
+                                                                .isEmpty())
+                                        .build()));
+    }
+
+    @Override
+    public void renew(RenewRequest request, Consumer<RenewReply> callback) {
+        node.renewer().renew(request, callback);
+    }
+
+    @Override
+    public void hash(HashRequest request, Consumer<HashReply> callback) {
+        node.hasher().hash(request, callback);
+    }
+
+    @Override
+    public void stored(long index, LongConsumer callback) {
+        answers.await(index, System.nanoTime() + requestTimeout.toNanos(), callback);
+    }
+
+    @Override
+    public LoadReply load() {
+        return load.get();
+    }
+}

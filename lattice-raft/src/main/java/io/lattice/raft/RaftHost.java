@@ -1,0 +1,450 @@
+package io.lattice.raft;
+
+import com.google.protobuf.ByteString;
+import io.lattice.raft.leader.LeaderSpread;
+import io.lattice.raft.leader.LedGroup;
+import io.lattice.raft.leader.Watchdog;
+import io.lattice.raft.member.GroupSettings;
+import io.lattice.raft.member.NodeSettings;
+import io.lattice.raft.member.RaftIdentity;
+import io.lattice.raft.peer.PeerClients;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.ratis.LogAppenders;
+import io.lattice.raft.ratis.RatisServer;
+import io.lattice.proto.peer.LoadReply;
+import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.storage.StoreOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// What this process' members of all Raft groups share: the Ratis server and its port, the identity, the connections to the
+/// other nodes, and the threads that tick and complete. Started and stopped once; groups may be opened and closed at any time,
+/// by any thread, one call for a group at a time.
+public final class RaftHost implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
+
+    /// Between two looks for what has waited too long: while anything waits, and else.
+    private static final long TICK_MS = 10;
+
+    private static final long IDLE_TICK_MS = 50;
+
+    private final Parts parts;
+    private final Map<RaftGroupId, GroupMember> groups = new ConcurrentHashMap<>();
+
+    /// Groups that are open or being opened.
+    private final Set<UUID> reserved = ConcurrentHashMap.newKeySet();
+
+    private final LeaderSpread spread = new LeaderSpread(System.nanoTime());
+
+    private volatile boolean stopping;
+
+    /// Whether this node is about to stop and shouldn't lead more.
+    private volatile boolean unwilling;
+
+    /// What a member of a group has of its host.
+    ///
+    /// @param storeOptions of the store of a group that is opened now
+    /// @param snapshotThresholdEntries log entries between two checkpoints
+    /// @param members reaches members of any group by their Raft identities
+    /// @param fatal told what happened when the process must end; called on any thread
+    /// @param load how much this process leads
+    record Parts(
+            RaftSettings settings,
+            RaftIdentity identity,
+            RatisServer ratis,
+            Supplier<StoreOptions> storeOptions,
+            long snapshotThresholdEntries,
+            PeerClients members,
+            ScheduledExecutorService ticker,
+            ExecutorService completions,
+            BiConsumer<String, Throwable> fatal,
+            Supplier<LoadReply> load) {}
+
+    private RaftHost(
+            RaftSettings settings,
+            RaftIdentity identity,
+            IntFunction<StoreOptions> storeOptions,
+            long snapshotThresholdEntries,
+            BiConsumer<String, Throwable> fatal)
+            throws IOException {
+        PeerTls material = settings.tls();
+        this.parts =
+                new Parts(
+                        settings,
+                        identity,
+                        new RatisServer(
+                                identity.raftId(),
+                                settings.node().walDirectory(),
+                                settings.ratis(),
+                                material,
+                                Watchdog.FORGOTTEN,
+                                new OpenGroups(settings.node(), identity),
+                                fatal),
+                        () -> storeOptions.apply(reserved.size()),
+                        snapshotThresholdEntries,
+                        new PeerClients(
+                                identity.raftId(),
+                                this::addressOf,
+                                material,
+                                settings.ratis().electionTimeoutMax()),
+                        Executors.newSingleThreadScheduledExecutor(
+                                Thread.ofPlatform().name("lattice-raft-ticker").daemon().factory()),
+                        Executors.newSingleThreadExecutor(
+                                Thread.ofPlatform().name("lattice-completions").daemon().factory()),
+                        fatal,
+                        this::load);
+    }
+
+    /// Opens the directories and the port, and starts Ratis, without any group.
+    ///
+    /// @param storeOptions of a group's store, by the number of groups that this process has with it when it is opened
+    /// @param snapshotThresholdEntries log entries between two checkpoints
+    /// @param fatal told what happened when the process must end; called on any thread
+    /// @throws IOException if a directory or port can't be used; nothing was changed
+    public static RaftHost start(
+            RaftSettings settings,
+            IntFunction<StoreOptions> storeOptions,
+            long snapshotThresholdEntries,
+            BiConsumer<String, Throwable> fatal)
+            throws IOException {
+        RaftPort.requireFree(settings.ratis());
+        RaftIdentity identity = RaftIdentity.open(settings.node());
+        RaftHost host = null;
+        boolean started = false;
+        try {
+            host = new RaftHost(settings, identity, storeOptions, snapshotThresholdEntries, fatal);
+            host.parts.ratis().start();
+            host.tickAfter(TICK_MS);
+            started = true;
+            return host;
+        } finally {
+            if (!started) {
+                if (host != null) {
+                    host.close();
+                } else {
+                    identity.close();
+                }
+            }
+        }
+    }
+
+    /// The id of the node whose data a directory holds; empty if it holds none.
+    public static Optional<String> nodeOf(Path dataDirectory) throws IOException {
+        return RaftIdentity.nodeOf(dataDirectory);
+    }
+
+    /// Whether this node has had a store of the group and hasn't left it.
+    public boolean hasDataOf(GroupSettings group) {
+        return Files.exists(group.storeDirectory(parts.settings().node().dataDirectory()));
+    }
+
+    /// The groups as Ratis and the other nodes find them.
+    private final class OpenGroups implements RatisServer.Groups {
+        private final NodeSettings settings;
+        private final RaftIdentity identity;
+
+        OpenGroups(NodeSettings settings, RaftIdentity identity) {
+            this.settings = settings;
+            this.identity = identity;
+        }
+
+        private GroupMember member(RaftGroupId group) {
+            GroupMember member = groups.get(group);
+            if (member == null) {
+                throw new IllegalStateException("this node isn't in the group " + group);
+            }
+            return member;
+        }
+
+        @Override
+        public boolean isOpen(UUID group) {
+            GroupMember member = groups.get(RaftGroupId.valueOf(group));
+            return member != null && member.isOpen();
+        }
+
+        @Override
+        public LatticeStateMachine stateMachine(RaftGroupId group) {
+            return member(group).stateMachine();
+        }
+
+        @Override
+        public LogAppenders appenders(RaftGroupId group) {
+            return member(group).appenders();
+        }
+
+        @Override
+        public List<LogAppenders> allAppenders() {
+            return groups.values().stream().map(GroupMember::appenders).toList();
+        }
+
+        @Override
+        public boolean maySupport(RaftGroupId group, long term, long index) {
+            GroupMember member = groups.get(group);
+            return member == null || member.log().maySupport(term, index);
+        }
+
+        @Override
+        public void stored(RaftGroupId group) {
+            GroupMember member = groups.get(group);
+            if (member != null) {
+                member.stored();
+            }
+        }
+
+        @Override
+        public PeerSender members() {
+            return parts.members();
+        }
+
+        @Override
+        public PeerServer.Handler services(ByteString id) {
+            if (id.size() != Long.BYTES * 2) {
+                return new AbsentGroup(settings, identity, null, List::of, _ -> null, "");
+            }
+            ByteBuffer bytes = id.asReadOnlyByteBuffer();
+            UUID group = new UUID(bytes.getLong(), bytes.getLong());
+            GroupMember member = groups.get(RaftGroupId.valueOf(group));
+            return member == null
+                    ? new AbsentGroup(settings, identity, group, List::of, _ -> null, "")
+                    : member.services();
+        }
+    }
+
+    private @Nullable String addressOf(String raftId) {
+        for (GroupMember member : groups.values()) {
+            String address = member.addressOf(raftId);
+            if (address != null) {
+                return address;
+            }
+        }
+        return null;
+    }
+
+    /// Opens a group and, on the first start, founds or joins it. Returns when this node is a member; it may not have a leader
+    /// yet.
+    ///
+    /// @throws IOException if a directory can't be used
+    public GroupMember open(GroupSettings group) throws IOException, InterruptedException {
+        reserve(group);
+        GroupMember member = null;
+        try {
+            GroupSettings settings = group;
+            while (member == null) {
+                GroupMember opening = new GroupMember(parts, settings);
+                member = openOrClose(opening, GroupMember::open);
+                if (member == null) {
+                    LOG.info("opening group {} again", group.name());
+                }
+                settings = opening.group();
+            }
+            return member;
+        } finally {
+            if (member == null) {
+                reserved.remove(group.id());
+            }
+        }
+    }
+
+    /// Opens a group in which this node is no longer wanted, so that it can vote until it is removed.
+    ///
+    /// @return empty if the node is out of the group already
+    /// @throws IOException if a directory can't be used
+    public Optional<GroupMember> openToLeave(GroupSettings group)
+            throws IOException, InterruptedException {
+        reserve(group);
+        GroupMember member = null;
+        try {
+            member = openOrClose(new GroupMember(parts, group), GroupMember::openToLeave);
+            return Optional.ofNullable(member);
+        } finally {
+            if (member == null) {
+                reserved.remove(group.id());
+            }
+        }
+    }
+
+    /// Must precede any use of the group's files.
+    private void reserve(GroupSettings group) {
+        if (!reserved.add(group.id())) {
+            throw new IllegalStateException("group " + group.name() + " is open already");
+        }
+    }
+
+    /// A way to open a member. It returns false if the node is not in the group.
+    @FunctionalInterface
+    private interface Opening {
+        boolean open(GroupMember member) throws IOException, InterruptedException;
+    }
+
+    /// Returns the member if it could be opened. Otherwise closes it and returns null.
+    private @Nullable GroupMember openOrClose(GroupMember member, Opening opening)
+            throws IOException, InterruptedException {
+        groups.put(RaftGroupId.valueOf(member.group().id()), member);
+        boolean open = false;
+        try {
+            if (stopping) {
+                throw new InterruptedException("stopping");
+            }
+            open = opening.open(member);
+        } finally {
+            if (!open) {
+                close(member);
+            }
+        }
+
+        return open ? member : null;
+    }
+
+    /// Has a group that is open, or being opened, go by other settings, for who founds it, who may join and when writes are acknowledged. Others are left alone.
+    public void configure(GroupSettings group) {
+        GroupMember member = groups.get(RaftGroupId.valueOf(group.id()));
+        if (member != null) {
+            member.configure(group);
+        }
+    }
+
+    private void close(GroupMember member) throws IOException {
+        try {
+            member.close();
+        } finally {
+            groups.remove(RaftGroupId.valueOf(member.group().id()), member);
+        }
+    }
+
+    private void spreadLeaders(long now) {
+        try {
+            spread.tick(now, led());
+        } catch (RuntimeException e) {
+            // A group may close meanwhile; balance can wait.
+            LOG.warn("leaders could not be spread", e);
+        }
+    }
+
+    private LoadReply load() {
+        return LoadReply.newBuilder()
+                .setWilling(
+                        !unwilling && groups.values().stream().noneMatch(GroupMember::wasRelieved))
+                .setLeaderships(led().size())
+                .build();
+    }
+
+    private List<LedGroup> led() {
+        return groups.values().stream().filter(GroupMember::leads).map(GroupMember::led).toList();
+    }
+
+    /// Hands over what this node leads, before it stops, to followers that have all entries. Other nodes don't give it more.
+    ///
+    /// @param patience after which it goes on without
+    public void handOver(Duration patience) throws InterruptedException {
+        unwilling = true;
+        CompletableFuture<?>[] all =
+                groups.values().stream()
+                        .map(GroupMember::handOver)
+                        .toArray(CompletableFuture<?>[]::new);
+        try {
+            CompletableFuture.allOf(all).get(patience.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            LOG.info("stopping with leaderships that were not handed over within {}", patience);
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a hand-over never fails", e);
+        }
+    }
+
+    /// Closes a group that is to be opened again.
+    public void release(GroupMember member) throws IOException {
+        try {
+            close(member);
+        } finally {
+            reserved.remove(member.group().id());
+        }
+    }
+
+    /// Closes a group that this node has left for good, and puts its log and its state aside, below `left` in both directories;
+    /// the term that it has promised to stays, so that it can come back.
+    ///
+    /// @return where they are now
+    /// @throws IOException if a directory can't be used
+    public List<Path> leave(GroupMember member) throws IOException {
+        close(member);
+        try {
+            return member.putAside();
+        } finally {
+            reserved.remove(member.group().id());
+        }
+    }
+
+    private void tickAfter(long millis) {
+        try {
+            var _ = parts.ticker().schedule(this::tick, millis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            if (!stopping) {
+                throw e;
+            }
+            LOG.debug("the node stops", e);
+        }
+    }
+
+    private void tick() {
+        try {
+            long now = System.nanoTime();
+            boolean waiting = false;
+            for (GroupMember member : groups.values()) {
+                waiting |= member.tick(now);
+            }
+            spreadLeaders(now);
+            parts.members().tick();
+            parts.ratis().tick(now);
+            tickAfter(waiting ? TICK_MS : IDLE_TICK_MS);
+        } catch (RuntimeException | Error e) {
+            if (!stopping) {
+                parts.fatal().accept("the Raft ticker failed", e);
+            }
+        }
+    }
+
+    /// Stops in the order of the data's way: no new requests, then consensus, then the state.
+    @Override
+    public void close() throws IOException {
+        stopping = true;
+        try {
+            groups.values().forEach(GroupMember::beginStop);
+            parts.ticker().shutdownNow();
+            try {
+                parts.ratis()
+                        .close(() -> groups.values().stream().allMatch(GroupMember::isFullyClosed));
+            } finally {
+                groups.values().forEach(GroupMember::endStop);
+                parts.members().close();
+                parts.completions().shutdown();
+            }
+        } finally {
+            parts.identity().close();
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.lattice.raft;
+
+import com.google.common.net.HostAndPort;
+import io.lattice.raft.ratis.RatisSettings;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The port that Ratis binds.
+final class RaftPort {
+    private RaftPort() {}
+
+    /// Ratis ends the process without a word when it can't bind one of its addresses.
+    ///
+    /// @throws IOException if one can't be bound beside the others
+    static void requireFree(RatisSettings settings) throws IOException {
+        String host = settings.bindHost();
+        List<InetSocketAddress> addresses = new ArrayList<>();
+        addresses.add(
+                new InetSocketAddress(
+                        host.isEmpty() ? null : InetAddress.getByName(host), settings.bindPort()));
+        addresses.addAll(settings.moreBinds());
+        requireFree(addresses);
+    }
+
+    private static void requireFree(List<InetSocketAddress> addresses) throws IOException {
+        if (addresses.isEmpty()) {
+            return;
+        }
+        InetSocketAddress first = addresses.getFirst();
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.setReuseAddress(true);
+            bind(socket, first);
+            requireFree(addresses.subList(1, addresses.size()));
+        }
+    }
+
+    private static void bind(ServerSocket socket, InetSocketAddress address) throws IOException {
+        try {
+            socket.bind(address);
+        } catch (IOException e) {
+            throw new IOException(
+                    "the Raft port %s can't be bound: %s"
+                            .formatted(
+                                    HostAndPort.fromParts(
+                                            address.getHostString(), address.getPort()),
+                                    e.getMessage()),
+                    e);
+        }
+    }
+}

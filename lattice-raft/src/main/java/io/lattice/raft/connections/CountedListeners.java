@@ -1,0 +1,67 @@
+package io.lattice.raft.connections;
+
+import io.grpc.internal.ObjectPool;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.lang.reflect.Field;
+import java.util.List;
+
+/// Creates listening sockets that close surplus connections on the thread that accepts them. In the queue
+/// of a busy event loop those connections would use up the files that the log and the store need.
+///
+/// The sockets use epoll where it is available, as gRPC's own do. Thread-safe.
+public record CountedListeners(ConnectionCount count) implements ChannelFactory<ServerChannel> {
+    @Override
+    public ServerChannel newChannel() {
+        ServerChannel listener =
+                Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+        listener.pipeline()
+                .addFirst(
+                        new ChannelInboundHandlerAdapter() {
+                            @Override
+                            public void channelRead(ChannelHandlerContext ctx, Object message) {
+                                if (message instanceof Channel accepted && !count.enter(accepted)) {
+                                    // It has no event loop yet.
+                                    accepted.unsafe().closeForcibly();
+                                } else {
+                                    ctx.fireChannelRead(message);
+                                }
+                            }
+                        });
+        return listener;
+    }
+
+    /// Makes a server that keeps gRPC's shared event loops use these sockets. gRPC takes other sockets only
+    /// together with other loops, and does not expose its own. So their pools are wrapped.
+    public void installOnSharedLoops(NettyServerBuilder builder) {
+        for (String name : List.of("bossEventLoopGroupPool", "workerEventLoopGroupPool")) {
+            try {
+                Field pool = NettyServerBuilder.class.getDeclaredField(name);
+                pool.setAccessible(true);
+                pool.set(builder, new WrappedPool<>((ObjectPool<?>) pool.get(builder)));
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException("this version of grpc-netty has no " + name, e);
+            }
+        }
+        builder.channelFactory(this);
+    }
+
+    private record WrappedPool<T>(ObjectPool<T> pool) implements ObjectPool<T> {
+        @Override
+        public T getObject() {
+            return pool.getObject();
+        }
+
+        @Override
+        public T returnObject(Object object) {
+            return pool.returnObject(object);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.lattice.raft.leader;
+
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.proto.peer.LoadRequest;
+import io.lattice.proto.peer.PeerRequest;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// A group that this node leads, and may hand to another one. Thread-safe.
+public final class LedGroup implements LeaderSpread.Led {
+    private final Leadership leadership;
+    private final PeerSender members;
+    private final Supplier<List<String>> wanted;
+
+    /// @param members reaches the group's members by their identities
+    /// @param wanted the node ids that are to be voters: one that is to go would hand it back
+    public LedGroup(Leadership leadership, PeerSender members, Supplier<List<String>> wanted) {
+        this.leadership = leadership;
+        this.members = members;
+        this.wanted = wanted;
+    }
+
+    @Override
+    public Collection<String> candidates() {
+        Set<String> others = leadership.othersThatKeepUp();
+        List<String> staying = wanted.get();
+        others.removeIf(raftId -> !staying.contains(RaftId.parse(raftId).node()));
+        return others;
+    }
+
+    @Override
+    public void askLoad(String raftId, Consumer<OptionalInt> callback) {
+        members.send(
+                raftId,
+                PeerRequest.newBuilder().setLoad(LoadRequest.getDefaultInstance()),
+                reply ->
+                        callback.accept(
+                                reply != null && reply.getLoad().getWilling()
+                                        ? OptionalInt.of(reply.getLoad().getLeaderships())
+                                        : OptionalInt.empty()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> moveTo(String raftId) {
+        return leadership.moveTo(raftId);
+    }
+}

@@ -1,0 +1,100 @@
+package io.lattice.raft.leader;
+
+import io.lattice.raft.log.UnsyncedMark;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.write.Voters;
+import io.lattice.proto.peer.LogEnd;
+import io.lattice.proto.peer.ProbeReply;
+import java.io.IOException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// This node as a voter whose log may lack entries, and as others see it that ask how far it reaches. Thread-safe.
+///
+/// @param process random for each process
+/// @param fatal ends the process
+public record VoterNode(
+        RaftView view,
+        PeerSender peers,
+        UnsyncedMark mark,
+        long process,
+        BiConsumer<String, Throwable> fatal)
+        implements RecoveringVoter.Node {
+    private static final Logger LOG = LoggerFactory.getLogger(VoterNode.class);
+
+    /// What decides whether this node votes.
+    public RecoveringVoter recovery() {
+        if (mark.isLacking()) {
+            LOG.warn(
+                    "this machine lost power, and this node may have forgotten writes that it has confirmed: it votes again when it has what the others have");
+        }
+        return new RecoveringVoter(this, mark.isLacking(), System.nanoTime());
+    }
+
+    @Override
+    public String self() {
+        return view.raftId();
+    }
+
+    @Override
+    public Voters voters() {
+        return view.voters();
+    }
+
+    @Override
+    public long term() {
+        return view.term();
+    }
+
+    @Override
+    public long committedIndex() {
+        return view.committedIndex();
+    }
+
+    @Override
+    public @Nullable LogEnd end() {
+        if (view.isStoring()) {
+            return null;
+        }
+        // In this order: it leads in that term or a later one, and its log has what it had then.
+        long term = view.term();
+        boolean leads = view.leads();
+        TermIndex last = view.lastEntry();
+        LogEnd.Builder end = LogEnd.newBuilder().setProcess(process).setLeads(leads ? term : 0);
+        return last == null
+                ? end.build()
+                : end.setTerm(last.getTerm()).setIndex(last.getIndex()).build();
+    }
+
+    @Override
+    public void askEnd(String raftId, Consumer<@Nullable LogEnd> answer) {
+        peers.probe(
+                raftId,
+                reply -> {
+                    ProbeReply probe =
+                            reply == null ? ProbeReply.getDefaultInstance() : reply.getProbe();
+                    // Another identity at that address has another log.
+                    boolean known = probe.hasEnd() && probe.getRaftId().equals(raftId);
+                    answer.accept(known ? probe.getEnd() : null);
+                });
+    }
+
+    @Override
+    public void recovered() {
+        Thread.ofVirtual()
+                .name("voter-recovered")
+                .start(() -> {
+                    try {
+                        mark.recovered();
+                        LOG.info("this node has what the others have, and votes again");
+                    } catch (IOException e) {
+                        fatal.accept("the log's mark can't be written", e);
+                    }
+                });
+    }
+}

@@ -1,0 +1,50 @@
+package io.lattice.raft.log;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
+import org.apache.ratis.util.SizeInBytes;
+
+/// What a group's log holds, read without Ratis running. The log has been [mended][LogRepair].
+public final class LogEntries {
+    private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(64 << 20);
+
+    private LogEntries() {}
+
+    /// Hands over all entries in their order.
+    ///
+    /// @param current the group's folder with the segments; there may be none
+    /// @throws IOException if one is damaged
+    public static void read(Path current, Consumer<LogEntryProto> sink) throws IOException {
+        if (!Files.isDirectory(current)) {
+            return;
+        }
+        List<LogSegmentPath> segments;
+        try (Stream<Path> files = Files.list(current)) {
+            segments =
+                    files.map(LogSegmentPath::matchLogSegment)
+                            .filter(Objects::nonNull)
+                            .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
+                            .toList();
+        }
+        for (LogSegmentPath segment : segments) {
+            var _ =
+                    LogSegment.readSegmentFile(
+                            segment.getPath().toFile(),
+                            segment.getStartEnd(),
+                            ENTRY_BYTES_MAX,
+                            CorruptionPolicy.EXCEPTION,
+                            null,
+                            sink);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package io.lattice.raft.log;
+
+import io.lattice.statemachine.raft.LogExtent;
+import io.lattice.statemachine.storage.FileTrees;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Prepares the Raft log for being opened after a crash or a power loss.
+///
+/// - What was written and never synced may be there in parts, and is cut off ([SegmentScan]). It was never acknowledged, or the
+///   [UnsyncedMark] says so.
+/// - Ratis renames a segment when it begins the next, and deletes those that a checkpoint covers, without a sync of their folder: each of
+///   these steps may be undone. It is done again.
+/// - Anything else that is missing or doesn't verify may have been acknowledged: the node refuses to start.
+/// - What was written but not synced is synced, since Ratis takes all that it reads back for durable. The newest segment is
+///   written again for that: after a failed fsync, Linux still shows the data and counts them as clean, so another fsync does nothing.
+public final class LogRepair {
+    private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
+    private static final String OPEN = "log_inprogress_";
+    private static final Pattern SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)|" + OPEN + "(\\d+)");
+
+    private LogRepair() {}
+
+    /// A file with entries, from `first` to `last`; of an open one that hasn't been read the last isn't known.
+    private record Segment(Path path, long first, long last, boolean open) {
+        static Segment of(Path path, Matcher name) {
+            String open = name.group(3);
+            return open == null
+                    ? new Segment(
+                            path,
+                            Long.parseLong(name.group(1)),
+                            Long.parseLong(name.group(2)),
+                            false)
+                    : new Segment(path, Long.parseLong(open), -1, true);
+        }
+
+        /// Gives it the name of a closed one that ends at `end`.
+        Segment closedAt(long end) throws IOException {
+            Path closed = path.resolveSibling("log_%d-%d".formatted(first, end));
+            LOG.warn("{}: renaming it to {}, as it was", path, closed.getFileName());
+            Files.move(path, closed);
+            return new Segment(closed, first, end, false);
+        }
+    }
+
+    /// Repairs and syncs the log.
+    ///
+    /// @param current the group's folder with the log segments; nothing to do if it doesn't exist
+    /// @param covered index up to which a checkpoint has all entries, or -1
+    /// @return which entries the log holds
+    /// @throws DirectoryException if the log is damaged
+    public static LogExtent run(Path current, long covered) throws IOException {
+        if (!Files.isDirectory(current)) {
+            return LogExtent.NONE;
+        }
+        long known = KnownIndex.read(current);
+        List<Segment> segments = withoutGaps(mended(segments(current), known), covered);
+        LogExtent extent = LogExtent.NONE;
+        for (Segment segment : segments) {
+            extent = extent.and(segment.first(), segment.last());
+        }
+        if (Math.max(extent.last(), covered) < known) {
+            throw damaged(
+                    "the log in %s ends at entry %d, but had entry %d"
+                            .formatted(current, extent.last(), known));
+        }
+        if (!segments.isEmpty() && segments.getLast().open() && extent.last() > known) {
+            rewrite(segments.getLast().path());
+        }
+        try (Stream<Path> files = Files.list(current)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                FileTrees.sync(file);
+            }
+        }
+        FileTrees.sync(current);
+        return extent;
+    }
+
+    /// Replaces a segment by a synced copy. `Files.copy` might share the blocks that were never written.
+    private static void rewrite(Path segment) throws IOException {
+        FileTrees.replace(
+                segment, Files.readAllBytes(segment), segment.resolveSibling("segment.tmp"));
+    }
+
+    /// In the order of their entries; where two begin with the same one, the open one comes last.
+    private static List<Segment> segments(Path current) throws IOException {
+        List<Segment> found = new ArrayList<>();
+        try (Stream<Path> files = Files.list(current)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Matcher name = SEGMENT.matcher(file.getFileName().toString());
+                if (name.matches()) {
+                    found.add(Segment.of(file, name));
+                }
+            }
+        }
+        found.sort(Comparator.comparingLong(Segment::first).thenComparing(Segment::open));
+        return found;
+    }
+
+    /// Cuts off what was never synced, and closes segments after which others were begun.
+    private static List<Segment> mended(List<Segment> found, long known) throws IOException {
+        List<Segment> mended = new ArrayList<>();
+        for (int i = 0; i < found.size(); i++) {
+            Segment segment = found.get(i);
+            boolean newest = i == found.size() - 1;
+            if (!segment.open()) {
+                mended.add(segment);
+                continue;
+            }
+            // One is synced whole before the next is begun.
+            long count =
+                    cutTornTail(segment.path(), segment.first(), newest ? known : Long.MAX_VALUE);
+            long last = segment.first() + count - 1;
+            if (count > 0) {
+                mended.add(
+                        newest
+                                ? new Segment(segment.path(), segment.first(), last, true)
+                                : segment.closedAt(last));
+            } else if (!newest) {
+                Files.delete(segment.path());
+            }
+        }
+        return mended;
+    }
+
+    /// Deletes what is left of segments that a checkpoint covers, if others after them are gone already.
+    private static List<Segment> withoutGaps(List<Segment> segments, long covered)
+            throws IOException {
+        List<Segment> joined = new ArrayList<>();
+        for (Segment segment : segments) {
+            long next = joined.isEmpty() ? segment.first() : joined.getLast().last() + 1;
+            if (segment.first() > next) {
+                if (segment.first() - 1 > covered) {
+                    throw damaged(
+                            "the log in %s lacks the entries from %d to %d"
+                                    .formatted(
+                                            segment.path().getParent(), next, segment.first() - 1));
+                }
+                for (Segment obsolete : joined) {
+                    Files.delete(obsolete.path());
+                }
+                joined.clear();
+            }
+            joined.add(segment);
+        }
+        return joined;
+    }
+
+    /// Cuts off what was never synced; returns how many whole records there are.
+    private static long cutTornTail(Path segment, long first, long known) throws IOException {
+        byte[] bytes = Files.readAllBytes(segment);
+        if (bytes.length < SegmentScan.HEADER_BYTES) {
+            return 0;
+        }
+        SegmentScan scan = SegmentScan.of(segment, bytes, first, known);
+        if (scan.torn()) {
+            LOG.warn("{}: cutting off an incomplete write at byte {}", segment, scan.end());
+            try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+                channel.truncate(scan.end());
+                channel.force(true);
+            }
+        }
+        return scan.records();
+    }
+
+    static DirectoryException damaged(String what) {
+        return new DirectoryException(
+                what
+                        + "; acknowledged writes may be in what is lost: empty this node's data and log directories, and it rejoins with the other nodes' copy");
+    }
+}

@@ -1,0 +1,191 @@
+package io.lattice.raft.log;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+
+/// What an open segment of Ratis' log holds after a crash.
+///
+/// A segment is 8 bytes of header, records, and zeros up to a preallocated size. A record is the length of the entry as a
+/// varint, the entry, and the CRC32C of both, big endian.
+///
+/// Of what was written after the last sync, a power loss leaves any part: each sector has its new content or its old one, which is
+/// zeros from where the last synced record ends. So the first record that doesn't verify was never synced if a whole sector
+/// of it is missing, or all from some byte on; whatever follows it wasn't either, and may look whole. Anything else is damage. A flipped
+/// bit in a length may look like a missing sector too; it is told apart by flipping each bit back, and by a whole record inside of the bad
+/// one. What can't be told apart is a synced record that lost a sector: it takes [KnownIndex] to see that.
+///
+/// @param records how many whole records there are before any other
+/// @param end where the last of them ends
+/// @param torn whether something follows that was never synced
+record SegmentScan(long records, int end, boolean torn) {
+    static final int HEADER_BYTES = 8;
+    private static final int CRC_BYTES = 4;
+    private static final int VARINT_BYTES_MAX = 5;
+
+    /// The least that a disk writes whole.
+    private static final int SECTOR_BYTES = 512;
+
+    /// @param first index of the segment's first entry
+    /// @param known index up to which entries are known to have been synced
+    /// @throws DirectoryException if it is damaged
+    static SegmentScan of(Path segment, byte[] bytes, long first, long known) {
+        int position = HEADER_BYTES;
+        long records = 0;
+        while (position < bytes.length && bytes[position] != 0) {
+            int length = recordLength(bytes, position);
+            if (!verifies(bytes, position, length)) {
+                if (first + records <= known || !isTorn(bytes, position, length)) {
+                    throw damaged(
+                            segment,
+                            position,
+                            "the record doesn't match its checksum, and it isn't one that a crash left incomplete");
+                }
+                return new SegmentScan(records, position, true);
+            }
+            position += length;
+            records++;
+        }
+        if (lastNonZero(bytes, position) < position) {
+            return new SegmentScan(records, position, false);
+        }
+        if (first + records <= known
+                || !isSectorMissing(bytes, position, position + 1)
+                || isLengthFlipped(bytes, position)) {
+            throw damaged(segment, position, "a record's place is empty, but something follows");
+        }
+        return new SegmentScan(records, position, true);
+    }
+
+    private static DirectoryException damaged(Path segment, int position, String what) {
+        return LogRepair.damaged("%s is damaged at byte %d: %s".formatted(segment, position, what));
+    }
+
+    /// Index of the last byte that isn't padding, or less than `from`.
+    private static int lastNonZero(byte[] bytes, int from) {
+        int last = bytes.length - 1;
+        while (last >= from && bytes[last] == 0) {
+            last--;
+        }
+        return last;
+    }
+
+    /// Length of the record at `position` with its varint and checksum, or -1 if the varint isn't complete.
+    private static int recordLength(byte[] bytes, int position) {
+        int length = 0;
+        for (int i = 0; i < VARINT_BYTES_MAX && position + i < bytes.length; i++) {
+            byte b = bytes[position + i];
+            length |= (b & 0x7f) << (7 * i);
+            if (b >= 0) {
+                long total = i + 1L + (length & 0xffff_ffffL) + CRC_BYTES;
+                return total > Integer.MAX_VALUE ? Integer.MAX_VALUE : (int) total;
+            }
+        }
+        return -1;
+    }
+
+    private static int checksum(byte[] bytes, int position, int recordLength) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, position, recordLength - CRC_BYTES);
+        return (int) crc.getValue();
+    }
+
+    private static boolean verifies(byte[] bytes, int position, int recordLength) {
+        if (recordLength < 0 || position + (long) recordLength > bytes.length) {
+            return false;
+        }
+        int stored =
+                ByteBuffer.wrap(bytes, position + recordLength - CRC_BYTES, CRC_BYTES).getInt();
+        return stored == checksum(bytes, position, recordLength);
+    }
+
+    /// Whether the record at `position`, which doesn't verify, is one that was never synced.
+    private static boolean isTorn(byte[] bytes, int position, int recordLength) {
+        int last = lastNonZero(bytes, position);
+        boolean endsInFile = recordLength >= 0 && position + (long) recordLength <= bytes.length;
+        int end = endsInFile ? position + recordLength : bytes.length;
+        return (stopsShort(bytes, position, recordLength, last)
+                        || isSectorMissing(bytes, position, end))
+                && !isRecordWithin(bytes, position, Math.min(last, end))
+                && !isLengthFlipped(bytes, position);
+    }
+
+    /// Whether all is missing from some byte of the record on.
+    private static boolean stopsShort(byte[] bytes, int position, int recordLength, int last) {
+        if (recordLength < 0) {
+            return last - position < VARINT_BYTES_MAX;
+        }
+        if (position + (long) recordLength > bytes.length) {
+            return true;
+        }
+        int crcAt = position + recordLength - CRC_BYTES;
+        if (last >= crcAt + CRC_BYTES) {
+            return false;
+        }
+        byte[] right =
+                ByteBuffer.allocate(CRC_BYTES)
+                        .putInt(checksum(bytes, position, recordLength))
+                        .array();
+        for (int i = crcAt; i <= last; i++) {
+            if (bytes[i] != right[i - crcAt]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Whether a sector that has a part of what is between `from` and `end` is empty from there on.
+    private static boolean isSectorMissing(byte[] bytes, int from, int end) {
+        int sector = from - from % SECTOR_BYTES;
+        for (; sector < end && sector + SECTOR_BYTES <= bytes.length; sector += SECTOR_BYTES) {
+            int at = Math.max(from, sector);
+            while (at < sector + SECTOR_BYTES && bytes[at] == 0) {
+                at++;
+            }
+            if (at == sector + SECTOR_BYTES) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Whether one other bit in the length would make a record that verifies.
+    private static boolean isLengthFlipped(byte[] bytes, int position) {
+        int end = Math.min(position + VARINT_BYTES_MAX, bytes.length);
+        for (int at = position; at < end; at++) {
+            for (int bit = 1; bit <= 0x80; bit <<= 1) {
+                bytes[at] ^= (byte) bit;
+                int length = recordLength(bytes, position);
+                boolean verified = length > 0 && verifies(bytes, position, length);
+                bytes[at] ^= (byte) bit;
+                if (verified) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /// With a damaged length, what seems to be one long record may be whole ones.
+    private static boolean isRecordWithin(byte[] bytes, int position, int end) {
+        for (int start = position + 1; start < end; start++) {
+            int length = recordLength(bytes, start);
+            if (length > CRC_BYTES + 2
+                    && start + (long) length <= bytes.length
+                    && startsWithTerm(bytes, start)
+                    && verifies(bytes, start, length)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Every entry begins with its term, field 1: a cheap test before the checksum.
+    private static boolean startsWithTerm(byte[] bytes, int start) {
+        int entry = start;
+        while (bytes[entry] < 0) {
+            entry++;
+        }
+        return entry + 1 < bytes.length && bytes[entry + 1] == 0x08;
+    }
+}

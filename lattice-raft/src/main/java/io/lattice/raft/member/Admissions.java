@@ -1,0 +1,156 @@
+package io.lattice.raft.member;
+
+import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.raft.ratis.MemberSet;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.proto.peer.JoinReply;
+import io.lattice.proto.peer.JoinRequest;
+import io.lattice.proto.peer.ProbeReply;
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.apache.ratis.server.RaftConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Answers the requests of nodes that want to join a group that this node leads.
+///
+/// A newcomer becomes a listener at once, so that every later leader goes on sending it the data and no
+/// majority depends on it. It repeats its request until it has its final role, and each request is an
+/// occasion to promote it. Thread-safe. No method blocks.
+final class Admissions {
+    private static final Logger LOG = LoggerFactory.getLogger(Admissions.class);
+
+    private static final JoinReply PENDING =
+            JoinReply.newBuilder().setAccepted(true).setPending(true).build();
+
+    private final MembershipChanges changes;
+    private final RaftView view;
+    private final Leadership leadership;
+    private final Promotions promotions;
+    private final JoinRequests requests;
+    private final Membership.Preparation preparation;
+
+    /// The identities that are being added.
+    private final Set<String> adding = ConcurrentHashMap.newKeySet();
+
+    Admissions(
+            MembershipChanges changes,
+            Leadership leadership,
+            Promotions promotions,
+            PeerSender members,
+            Membership.Preparation preparation) {
+        this.changes = changes;
+        this.view = changes.view();
+        this.leadership = leadership;
+        this.promotions = promotions;
+        this.requests = new JoinRequests(members);
+        this.preparation = preparation;
+    }
+
+    static JoinReply refused(String reason) {
+        return JoinReply.newBuilder().setAccepted(false).setReason(reason).build();
+    }
+
+    /// Returns the address of a node that has recently asked to join, or null.
+    @Nullable String addressOf(String raftId) {
+        return requests.addressOf(raftId);
+    }
+
+    boolean isAdding(String raftId) {
+        return adding.contains(raftId);
+    }
+
+    /// Takes the next step towards a node's membership.
+    ///
+    /// @param address where the node has its place in the group
+    /// @param callback runs at once, on an event loop or on a virtual thread
+    void join(
+            JoinRequest request, PeerAddress address, String group, Consumer<JoinReply> callback) {
+        String raftId = request.getRaftId();
+        RaftConfiguration configuration = view.configuration();
+        if (MemberSet.of(configuration).raftIds().contains(raftId)) {
+            callback.accept(progress(request, configuration));
+        } else if (isAdding(raftId)) {
+            callback.accept(PENDING);
+        } else {
+            requests.identify(
+                    raftId,
+                    address,
+                    probe ->
+                            Thread.ofVirtual()
+                                    .name("add-member")
+                                    .start(() ->
+                                            callback.accept(add(request, probe, address, group))),
+                    problem -> callback.accept(refused(problem)));
+        }
+    }
+
+    private JoinReply progress(JoinRequest request, RaftConfiguration configuration) {
+        if (!view.isInForce(configuration)) {
+            return PENDING;
+        }
+        String raftId = request.getRaftId();
+        boolean awaitsVote =
+                !request.getListener()
+                        && MemberSet.of(configuration).find(raftId, true).isPresent();
+        if (awaitsVote) {
+            promotions.attempt(raftId);
+        }
+        return JoinReply.newBuilder()
+                .setAccepted(true)
+                .setPending(awaitsVote)
+                .setMemberAt(configuration.getLogEntryIndex())
+                .build();
+    }
+
+    private JoinReply add(
+            JoinRequest request, ProbeReply probe, PeerAddress address, String group) {
+        String raftId = request.getRaftId();
+        RaftConfiguration configuration = changes.changeable().orElse(null);
+        if (configuration == null) {
+            return refused("another change of the members is in progress");
+        }
+        // A node of version 0.2.0 cannot be promoted, and may not vote until it has caught up.
+        boolean listener = request.getListener() || probe.getMembershipVersion() > 0;
+        MemberSet current = MemberSet.of(configuration);
+        MemberSet changed = current.with(ConfiguredPeers.peer(raftId, address), listener);
+        if (!listener && !hasMajorityThatKeepsUp(changed)) {
+            return refused(
+                    "%s runs a version of Lattice that cannot join group %s safely, because the majority would depend on it at once: upgrade that node"
+                            .formatted(RaftId.parse(raftId).node(), group));
+        }
+        if (adding.add(raftId)) {
+            LOG.info(
+                    "{} asks to join group {}{}",
+                    raftId,
+                    group,
+                    request.getListener() ? " as a listener" : "");
+            prepare(raftId);
+            var _ = changes.change(current, changed).thenRun(() -> adding.remove(raftId));
+        }
+        return PENDING;
+    }
+
+    private boolean hasMajorityThatKeepsUp(MemberSet members) {
+        Set<String> keepUp = leadership.keepUp();
+        long ready =
+                members.voters().stream()
+                        .filter(p -> keepUp.contains(p.getId().toString()))
+                        .count();
+        return ready > members.voters().size() / 2;
+    }
+
+    private void prepare(String raftId) {
+        try {
+            preparation.run();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("{} is added without a new checkpoint", raftId, e);
+        }
+    }
+}

@@ -1,0 +1,201 @@
+package io.lattice.raft.member;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/// What this node must remember about its log in each group: who founded it, the cluster id that clients
+/// see, and how far the node has come with joining. Stored beside the identity. Thread-safe.
+public final class Founders implements AutoCloseable {
+    private static final String FOUNDERS = "founders.";
+    private static final String LOG_MADE = "log_made.";
+    private static final String FETCHING = "fetching.";
+    private static final String EMPTIED = "emptied.";
+    private static final String PUBLIC_ID = "public_id.";
+
+    private final IdentityFile file;
+    private final Map<String, String> identity;
+
+    /// As it is stored. Replaced under this object's lock.
+    private volatile Map<UUID, Group> groups;
+
+    private boolean closed; // guarded by this
+
+    /// What is known of this node's log in a group.
+    private record Group(List<String> founders, long publicId, boolean logMade, Progress progress) {
+        static final Group UNKNOWN = new Group(List.of(), 0, false, Progress.SETTLED);
+
+        Group with(Progress changed) {
+            return new Group(founders, publicId, logMade, changed);
+        }
+    }
+
+    /// How far a node has come with joining.
+    private enum Progress {
+        /// It has left the group, and its new log does not yet reach its return.
+        EMPTIED,
+        /// All that it has was fetched from others, and it has not had its final role yet.
+        FETCHING,
+        /// It has founded the group or has had its final role, or it has not begun to join.
+        SETTLED
+    }
+
+    /// @param identity what else the file says
+    /// @param stored all that it says now
+    Founders(IdentityFile file, Map<String, String> identity, Properties stored) {
+        this.file = file;
+        this.identity = Map.copyOf(identity);
+        this.groups = groups(stored);
+    }
+
+    private static Map<UUID, Group> groups(Properties stored) {
+        Map<UUID, Group> read = new TreeMap<>();
+        for (String name : stored.stringPropertyNames()) {
+            if (name.startsWith(FOUNDERS)) {
+                UUID group = UUID.fromString(name.substring(FOUNDERS.length()));
+                String founding = stored.getProperty(name);
+                read.put(
+                        group,
+                        new Group(
+                                founding.isEmpty() ? List.of() : List.of(founding.split(",")),
+                                Long.parseUnsignedLong(
+                                        stored.getProperty(PUBLIC_ID + group, "0"), 16),
+                                Boolean.parseBoolean(stored.getProperty(LOG_MADE + group)),
+                                progress(stored, group)));
+            }
+        }
+        return Map.copyOf(read);
+    }
+
+    private static Progress progress(Properties stored, UUID group) {
+        if (!Boolean.parseBoolean(stored.getProperty(FETCHING + group))) {
+            return Progress.SETTLED;
+        }
+        return Boolean.parseBoolean(stored.getProperty(EMPTIED + group))
+                ? Progress.EMPTIED
+                : Progress.FETCHING;
+    }
+
+    private Group group(UUID id) {
+        return groups.getOrDefault(id, Group.UNKNOWN);
+    }
+
+    /// The identities that a group's log began with; empty if this node joined later.
+    public List<String> of(UUID group) {
+        return group(group).founders();
+    }
+
+    /// Records the founders of a group, before its log is made.
+    ///
+    /// @param raftIds empty if this node joins
+    /// @param publicId see [#publicId]
+    public void note(UUID group, List<String> raftIds, long publicId) throws IOException {
+        Progress progress = raftIds.isEmpty() ? Progress.FETCHING : Progress.SETTLED;
+        store(group, new Group(List.copyOf(raftIds), publicId, isLogMade(group), progress));
+    }
+
+    /// Records in one write that this node founds groups alone.
+    void noteAlone(List<UUID> ids, String raftId) throws IOException {
+        Map<UUID, Group> founded = new TreeMap<>();
+        for (UUID id : ids) {
+            long publicId = PublicIds.ofNewLog(id, List.of(raftId), List.of());
+            founded.put(id, new Group(List.of(raftId), publicId, false, Progress.SETTLED));
+        }
+        store(founded);
+    }
+
+    /// Records that this node gives up its log of a group. If it comes back, it joins.
+    ///
+    /// @param publicId of the group that it would join
+    void forget(UUID group, long publicId) throws IOException {
+        store(group, new Group(List.of(), publicId, true, Progress.EMPTIED));
+    }
+
+    /// Returns the cluster id that clients of a group see. It is 0 for a group that a node of version
+    /// 0.2.0 has founded: that one's id follows from the cluster's name.
+    public long publicId(UUID group) {
+        return group(group).publicId();
+    }
+
+    /// Whether this identity has had a log in the group, and so perhaps voted: if that log is gone, it must not begin another.
+    public boolean isLogMade(UUID group) {
+        return group(group).logMade();
+    }
+
+    /// Notes that there's a log now, unless that is known already.
+    public void noteLogMade(UUID group) throws IOException {
+        if (!isLogMade(group)) {
+            Group known = group(group);
+            store(group, new Group(known.founders(), known.publicId(), true, known.progress()));
+        }
+    }
+
+    /// Returns whether this node has begun to join a group, and has not had its final role yet.
+    public boolean isFetching(UUID group) {
+        return group(group).progress() != Progress.SETTLED;
+    }
+
+    /// Returns whether this identity may have acknowledged entries that its log no longer has. It must
+    /// not vote then.
+    public boolean isEmptied(UUID group) {
+        return group(group).progress() == Progress.EMPTIED;
+    }
+
+    /// Records the id of the log that this node joins. The group may have been forced since it left.
+    void notePublicId(UUID group, long publicId) throws IOException {
+        Group known = group(group);
+        if (publicId != PublicIds.BY_NAME && publicId != known.publicId()) {
+            store(group, new Group(known.founders(), publicId, known.logMade(), known.progress()));
+        }
+    }
+
+    /// Records that the log reaches the entry that has added this node.
+    void noteRefilled(UUID group) throws IOException {
+        store(group, group(group).with(Progress.FETCHING));
+    }
+
+    /// Records that this node has its final role.
+    void noteSettled(UUID group) throws IOException {
+        if (isFetching(group)) {
+            store(group, group(group).with(Progress.SETTLED));
+        }
+    }
+
+    private void store(UUID id, Group group) throws IOException {
+        store(Map.of(id, group));
+    }
+
+    private synchronized void store(Map<UUID, Group> updates) throws IOException {
+        if (closed) {
+            throw new IOException("the directories are closed: the node stops");
+        }
+        Map<UUID, Group> changed = new TreeMap<>(groups);
+        changed.putAll(updates);
+        Properties content = new Properties();
+        content.putAll(identity);
+        changed.forEach((of, stored) -> {
+            content.setProperty(FOUNDERS + of, String.join(",", stored.founders()));
+            content.setProperty(LOG_MADE + of, Boolean.toString(stored.logMade()));
+            if (stored.publicId() != 0) {
+                content.setProperty(PUBLIC_ID + of, Long.toHexString(stored.publicId()));
+            }
+            if (stored.progress() != Progress.SETTLED) {
+                content.setProperty(FETCHING + of, Boolean.toString(true));
+            }
+            if (stored.progress() == Progress.EMPTIED) {
+                content.setProperty(EMPTIED + of, Boolean.toString(true));
+            }
+        });
+        file.write(content);
+        groups = Map.copyOf(changed);
+    }
+
+    /// Touches the file no more.
+    @Override
+    public synchronized void close() {
+        closed = true;
+    }
+}

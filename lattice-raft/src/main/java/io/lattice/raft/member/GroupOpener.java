@@ -1,0 +1,305 @@
+package io.lattice.raft.member;
+
+import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.log.KnownIndex;
+import io.lattice.raft.log.RaftFolders;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.GroupSender;
+import io.lattice.raft.peer.PeerClients;
+import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.ratis.RatisCalls;
+import io.lattice.statemachine.backup.RestoredState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// How this process comes to have a group: it has Ratis open the group's files, found its log, or make an empty one, and then has
+/// the leader make it a member. Used by the thread that opens the group.
+public final class GroupOpener {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupOpener.class);
+
+    private static final long POLL_MS = 10;
+
+    private final NodeSettings settings;
+    private final RaftIdentity identity;
+    private final RaftGroupId groupId;
+    private final Supplier<GroupSettings> group;
+    private final RatisCalls calls;
+    private final @Nullable PeerTls tls;
+    private final Duration electionTimeoutMax;
+    private final BooleanSupplier stopping;
+    private final RestoredState restored;
+
+    private final Origin origin;
+
+    /// Whether Ratis was given the group, and may have its files open or be about to open them.
+    private volatile boolean given;
+
+    /// With whom this node would found the group now; none if it wouldn't, or doesn't know yet.
+    private volatile List<String> foundingVoters = List.of();
+
+    /// @param group asked again and again: what the group is to be may change
+    /// @param tls of the channel to the other nodes; null for plain text
+    /// @param electionTimeoutMax as it suits the distance between the nodes
+    /// @throws IOException if what was restored can't be read
+    public GroupOpener(
+            NodeSettings settings,
+            RaftIdentity identity,
+            RaftGroupId groupId,
+            Supplier<GroupSettings> group,
+            RatisCalls calls,
+            @Nullable PeerTls tls,
+            Duration electionTimeoutMax,
+            BooleanSupplier stopping)
+            throws IOException {
+        this.settings = settings;
+        this.identity = identity;
+        this.groupId = groupId;
+        this.group = group;
+        this.calls = calls;
+        this.tls = tls;
+        this.electionTimeoutMax = electionTimeoutMax;
+        this.stopping = stopping;
+        this.restored = group.get().restoredState(settings);
+        this.origin = new Origin(restored.origin());
+    }
+
+    /// What names the restored state that the group begins or has begun with on this node; empty if there is none.
+    public String origin() {
+        return origin.name();
+    }
+
+    /// The voters with which this node would found the group now, by node id; none if it wouldn't.
+    public List<String> foundingVoters() {
+        return foundingVoters;
+    }
+
+    /// The Raft address that this node has for a member by its node id; null if that is none.
+    public @Nullable String addressOf(String nodeId) {
+        return ConfiguredPeers.of(group.get())
+                .address(nodeId)
+                .map(PeerAddress::hostPort)
+                .orElse(null);
+    }
+
+    private String self() {
+        return identity.raftId();
+    }
+
+    /// Whether nobody else may know of the group's log.
+    private boolean isAlone() {
+        return group.get().members().stream()
+                .map(PeerAddress::nodeId)
+                .toList()
+                .equals(List.of(settings.nodeId()));
+    }
+
+    /// Has Ratis open the group's files, or makes them when it is clear how.
+    public void enter(boolean hasLog) throws IOException, InterruptedException {
+        Founders known = identity.founders();
+        GroupSettings entered = group.get();
+        if (!hasLog && known.isLogMade(entered.id())) {
+            throw new DirectoryException(missingLog(entered));
+        }
+        if (!hasLog) {
+            Formation.Entry entry = entry();
+            known.note(entered.id(), entry.founders(), entry.publicId());
+            if (entry.founders().isEmpty()) {
+                // The others have the restored state too, and what has changed since.
+                restored.putBack();
+            } else {
+                LOG.info("founding group {} with {}", entered.name(), entry.founders());
+                takeRestored(entered);
+            }
+        }
+        // A founder's log may not hold its members yet, if the process died before the first
+        // election.
+        // Later Ratis must not fall back to the founders: a sole founder would elect itself.
+        boolean hasMembers =
+                new RaftFolders(settings.walDirectory(), entered.id()).hasConfiguration();
+        List<String> founders = hasMembers ? List.of() : known.of(entered.id());
+        given = true;
+        calls.addGroup(ConfiguredPeers.of(group.get()).group(groupId, founders), !hasLog);
+        if (known.isEmptied(entered.id())) {
+            calls.suspendCandidacy(true);
+        }
+    }
+
+    private String missingLog(GroupSettings entered) throws IOException {
+        return RestoredState.isAnyWaiting(settings.dataDirectory())
+                ? "--force-new-cluster was interrupted, and the data are waiting in %s: start with --force-new-cluster again"
+                        .formatted(settings.dataDirectory())
+                : "the Raft log of %s in group %s is gone from %s: it may have voted, and must not begin with an empty log; bring it back. If other members have the data, move %s and %s aside to rejoin as a new member; if not, --force-new-cluster serves what the store holds"
+                        .formatted(
+                                self(),
+                                entered.name(),
+                                settings.walDirectory(),
+                                settings.walDirectory(),
+                                settings.dataDirectory());
+    }
+
+    private void takeRestored(GroupSettings entered) throws IOException {
+        if (origin.isRestored()) {
+            restored.take();
+            LOG.info("group {} begins with {}", entered.name(), origin);
+        }
+    }
+
+    /// Whether Ratis was given the group.
+    public boolean wasGiven() {
+        return given;
+    }
+
+    /// Asks whether this node, which has a log, was taken out of the group for good.
+    ///
+    /// @return the public id of the group if so
+    /// @throws DirectoryException if it was removed by its name, or if others have founded the group anew: what this node has may be all
+    ///     that is left of the data
+    public OptionalLong goneFrom() throws IOException, InterruptedException {
+        if (isAlone()) {
+            return OptionalLong.empty();
+        }
+        try (PeerClients configured = configuredClients()) {
+            Formation formation = formation(configured);
+            Optional<Formation.Gone> gone = formation.gone();
+            if (gone.isEmpty()) {
+                return OptionalLong.empty();
+            }
+            GroupSettings left = group.get();
+            Optional<String> difference = difference(left, formation, gone.get());
+            if (difference.isPresent()) {
+                throw new DirectoryException(
+                        "group %s was founded again while this node was away: %s. %s has data of the former group: to use it, stop the other nodes and read it here; to join the new group without it, move %s and %s aside"
+                                .formatted(
+                                        left.name(),
+                                        difference.get(),
+                                        self(),
+                                        settings.walDirectory(),
+                                        settings.dataDirectory()));
+            }
+            // The leader does not say so if a new member has taken the node id of one that was
+            // leaving.
+            if (gone.get().removed() || (left.fixed() && addressOf(settings.nodeId()) == null)) {
+                throw new DirectoryException(
+                        "%s was removed from the cluster (etcdctl member remove): to add it again as a new member, move %s and %s aside"
+                                .formatted(
+                                        self(), settings.walDirectory(), settings.dataDirectory()));
+            }
+            return OptionalLong.of(gone.get().publicId());
+        }
+    }
+
+    /// What shows that the others have another log than this node; empty if nothing does. One that has joined knows no founders. But a
+    /// leader of its log has all that was ever committed there.
+    private Optional<String> difference(
+            GroupSettings left, Formation formation, Formation.Gone gone)
+            throws IOException, InterruptedException {
+        List<String> founders = identity.founders().of(left.id());
+        List<String> anew = formation.foundersAnew(founders);
+        if (!anew.isEmpty()) {
+            return Optional.of(
+                    "it began with %s, the former one with %s".formatted(anew, founders));
+        }
+        long known = KnownIndex.read(new RaftFolders(settings.walDirectory(), left.id()).log());
+        long stored = gone.stored();
+        long publicId = identity.founders().publicId(left.id());
+        if (known > 0 && PublicIds.differ(publicId, gone.publicId())) {
+            return Optional.of("it has another cluster id, %x".formatted(gone.publicId()));
+        }
+        return stored > 0 && stored < known
+                ? Optional.of(
+                        "its log ends at entry %d, the former one had entry %d"
+                                .formatted(stored, known))
+                : Optional.empty();
+    }
+
+    private Formation.Entry entry() throws InterruptedException {
+        List<String> alone = List.of(self());
+        // It may be alone by what was noted only: others are told that the group exists, and join.
+        if (isAlone() || identity.founders().of(group.get().id()).equals(alone)) {
+            return new Formation.Entry(
+                    alone, PublicIds.ofNewLog(group.get().id(), alone, List.of()));
+        }
+        try (PeerClients configured = configuredClients()) {
+            return formation(configured).entry();
+        }
+    }
+
+    /// Waits for a condition that only a leader can bring about, and asks now and then whether this node
+    /// is out of the group.
+    ///
+    /// @return false if it is out, and has to join
+    public boolean awaitUnlessGone(BooleanSupplier condition)
+            throws IOException, InterruptedException {
+        long patience = 2 * electionTimeoutMax.toNanos();
+        long askedNanos = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            if (stopping.getAsBoolean()) {
+                throw new InterruptedException("stopping");
+            }
+            if (System.nanoTime() - askedNanos > patience) {
+                if (goneFrom().isPresent()) {
+                    return false;
+                }
+                askedNanos = System.nanoTime();
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MS);
+        }
+        return true;
+    }
+
+    /// Whether this node has a log that it founded with others, or has taken part in.
+    public boolean mayBeGone(boolean hasLog, boolean hadEntries) {
+        return hadEntries || (hasLog && !identity.founders().of(group.get().id()).isEmpty());
+    }
+
+    /// Joins the group, and returns when this node has its final role there.
+    public void join(RaftView view) throws IOException, InterruptedException {
+        try (PeerClients configured = configuredClients()) {
+            new Joiner(
+                            settings,
+                            group,
+                            new GroupSender(groupId, configured),
+                            view,
+                            calls,
+                            identity.founders(),
+                            electionTimeoutMax,
+                            stopping)
+                    .join();
+        }
+        // Only now does this node have a replacement for a snapshot that was restored here.
+        restored.discard();
+        identity.founders().noteSettled(group.get().id());
+    }
+
+    /// Connections to the other members, by node id, and to any node by "host:port".
+    private PeerClients configuredClients() {
+        return PeerClients.forStart(
+                self(),
+                node -> node.contains(":") ? node : addressOf(node),
+                tls,
+                electionTimeoutMax);
+    }
+
+    private Formation formation(PeerClients configured) {
+        return new Formation(
+                settings,
+                group,
+                new GroupSender(groupId, configured),
+                self(),
+                electionTimeoutMax,
+                origin,
+                voters -> foundingVoters = voters,
+                stopping);
+    }
+}

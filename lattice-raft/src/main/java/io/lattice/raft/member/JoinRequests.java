@@ -1,0 +1,119 @@
+package io.lattice.raft.member;
+
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.proto.peer.PeerReply;
+import io.lattice.proto.peer.ProbeReply;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The nodes that ask this leader to add them, each with the newest identity that asked. Checks that
+/// this identity answers at the address where the other members would reach it.
+///
+/// Thread-safe. No method blocks.
+final class JoinRequests {
+    private static final Logger LOG = LoggerFactory.getLogger(JoinRequests.class);
+
+    /// The connection to a node that has not asked for this long is closed.
+    private static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /// The node is told the reason for every refusal. The log repeats it only this often.
+    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final PeerSender members;
+
+    /// Keyed by node id, so there are never more entries than nodes that may join.
+    private final Map<String, Newcomer> newest = new ConcurrentHashMap<>();
+
+    private static final class Newcomer {
+        private final String raftId;
+        private final PeerAddress address;
+        private final AtomicBoolean probing = new AtomicBoolean();
+        private volatile long askedNanos;
+        private volatile @Nullable Long reportedNanos;
+
+        Newcomer(String raftId, PeerAddress address) {
+            this.raftId = raftId;
+            this.address = address;
+        }
+    }
+
+    /// @param members reaches members and, through [#addressOf], newcomers
+    JoinRequests(PeerSender members) {
+        this.members = members;
+    }
+
+    /// Returns the address of a newcomer's Raft port, or null if this identity has not asked recently
+    /// or a newer identity of the node has.
+    @Nullable String addressOf(String raftId) {
+        Newcomer newcomer = newest.get(RaftId.parse(raftId).node());
+        return newcomer != null
+                        && newcomer.raftId.equals(raftId)
+                        && System.nanoTime() - newcomer.askedNanos < FORGOTTEN_NANOS
+                ? newcomer.address.hostPort()
+                : null;
+    }
+
+    /// Probes an address and calls one of the two callbacks, at once or on an event loop.
+    ///
+    /// @param raftId the identity that should answer
+    /// @param identified gets the newcomer's reply
+    /// @param refused gets the reason why the node cannot be added
+    void identify(
+            String raftId,
+            PeerAddress address,
+            Consumer<ProbeReply> identified,
+            Consumer<String> refused) {
+        Newcomer newcomer =
+                newest.compute(
+                        RaftId.parse(raftId).node(),
+                        (_, known) ->
+                                known != null
+                                                && known.raftId.equals(raftId)
+                                                && known.address.equals(address)
+                                        ? known
+                                        : new Newcomer(raftId, address));
+        newcomer.askedNanos = System.nanoTime();
+        if (!newcomer.probing.compareAndSet(false, true)) {
+            refused.accept(problem(newcomer, null));
+            return;
+        }
+        members.probe(
+                raftId,
+                reply -> {
+                    newcomer.probing.set(false);
+                    if (reply != null && reply.getProbe().getRaftId().equals(raftId)) {
+                        identified.accept(reply.getProbe());
+                    } else {
+                        String problem = problem(newcomer, reply);
+                        report(newcomer, problem);
+                        refused.accept(problem);
+                    }
+                });
+    }
+
+    private static String problem(Newcomer newcomer, @Nullable PeerReply reply) {
+        String address = newcomer.address.hostPort();
+        return reply == null
+                ? "nothing answers at %s, where %s should be"
+                        .formatted(address, newcomer.address.nodeId())
+                : "%s is at %s, where %s should be: another machine has its configuration or address"
+                        .formatted(reply.getProbe().getRaftId(), address, newcomer.raftId);
+    }
+
+    private static void report(Newcomer newcomer, String problem) {
+        long now = System.nanoTime();
+        Long reported = newcomer.reportedNanos;
+        if (reported == null || now - reported >= REPORT_NANOS) {
+            newcomer.reportedNanos = now;
+            LOG.warn("{} can't be taken in: {}", newcomer.raftId, problem);
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.lattice.raft.member;
+
+import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.log.LogEntries;
+import io.lattice.raft.log.LogRepair;
+import io.lattice.raft.log.RaftFolders;
+import io.lattice.raft.peer.GroupSender;
+import io.lattice.raft.peer.PeerClients;
+import io.lattice.raft.peer.PeerTls;
+import io.lattice.proto.peer.ProbeReply;
+import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.raft.OfflineState;
+import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.StoreOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.util.function.CheckedRunnable;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Makes this node the only voter of what it has, in groups whose majority is lost for good. Runs before
+/// the node starts.
+///
+/// The node gets a new identity, so that a node that comes back from the former cluster finds none of its
+/// members in the new one. The state of each lost group becomes one that a new log begins with
+/// ([RestoredState]), and the former log and state are put aside. In a group that still has a leader, the
+/// node joins again under its new identity. The whole procedure can be repeated after a crash.
+///
+/// @param groups all groups in which this node has a place
+/// @param tls of the Raft ports; null for plain text
+public record LoneCluster(
+        NodeSettings settings,
+        List<GroupSettings> groups,
+        @Nullable PeerTls tls,
+        Duration electionTimeoutMax) {
+    private static final Logger LOG = LoggerFactory.getLogger(LoneCluster.class);
+
+    /// A node on a busy machine may miss one probe. Taking it for lost would leave two clusters.
+    private static final int PROBES = 4;
+
+    private static final long PAUSE_MS = 500;
+
+    /// Forces the new cluster.
+    ///
+    /// @param beforeChanges runs when all checks have passed
+    /// @throws DirectoryException if another node is running with a group that would be forced
+    public void make(StoreOptions options, CheckedRunnable<IOException> beforeChanges)
+            throws IOException, InterruptedException {
+        try (RaftIdentity former = RaftIdentity.open(settings)) {
+            List<GroupSettings> forced = forcedGroups(former.raftId());
+            beforeChanges.run();
+            for (GroupSettings group : forced) {
+                if (Files.exists(store(group))) {
+                    copyState(group, former, options);
+                }
+            }
+            for (GroupSettings group : groups) {
+                putAside(group);
+            }
+            RaftIdentity.renew(settings, forced.stream().map(GroupSettings::id).toList());
+        }
+    }
+
+    private Path store(GroupSettings group) {
+        return group.storeDirectory(settings.dataDirectory());
+    }
+
+    private boolean hasData(GroupSettings group) {
+        return Files.exists(store(group)) || group.restoredState(settings).isWaiting();
+    }
+
+    /// Returns the groups that no other running node has; there is at least one. A node with data does not
+    /// found an empty group in the place of one that it never had.
+    private List<GroupSettings> forcedGroups(String self) throws InterruptedException {
+        Map<GroupSettings, Map<String, ProbeReply>> running = runningMembers(self);
+        boolean empty = groups.stream().noneMatch(this::hasData);
+        List<GroupSettings> lost = new ArrayList<>();
+        TreeSet<String> all = new TreeSet<>();
+        TreeSet<String> leaderless = new TreeSet<>();
+        running.forEach((group, members) -> {
+            all.addAll(members.keySet());
+            if (members.isEmpty() && (empty || hasData(group))) {
+                lost.add(group);
+            } else if (members.values().stream().noneMatch(it -> it.getEnd().getLeads() > 0)) {
+                leaderless.addAll(members.keySet());
+            }
+        });
+        if (lost.isEmpty() || !leaderless.isEmpty()) {
+            throw new DirectoryException(
+                    "--force-new-cluster: found %s running with data of the cluster; allowed when the others are lost: start without it, or stop them and move their directories aside first"
+                            .formatted(lost.isEmpty() ? all : leaderless));
+        }
+        return lost;
+    }
+
+    /// Returns, for each group, the replies of the other nodes that have a log of it.
+    private Map<GroupSettings, Map<String, ProbeReply>> runningMembers(String self)
+            throws InterruptedException {
+        Map<GroupSettings, Map<String, ProbeReply>> running = new HashMap<>();
+        // Both ways: the peer URLs that count are in the store, which is not open.
+        try (PeerClients plain =
+                        new PeerClients(self, address -> address, null, electionTimeoutMax);
+                PeerClients secured =
+                        new PeerClients(
+                                self,
+                                address -> address,
+                                tls == null ? null : tls.withAllPeers(),
+                                electionTimeoutMax)) {
+            List<PeerClients> ways = tls == null ? List.of(plain) : List.of(secured, plain);
+            for (int round = 0; round < PROBES; round++) {
+                for (GroupSettings group : groups) {
+                    Map<String, ProbeReply> found =
+                            running.computeIfAbsent(group, _ -> new TreeMap<>());
+                    for (PeerClients way : ways) {
+                        found.putAll(formation(group, self, way).othersWithLog());
+                    }
+                }
+                if (groups.stream().allMatch(group -> group.members().size() == 1)) {
+                    break;
+                }
+                TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+            }
+        }
+        return running;
+    }
+
+    private Formation formation(GroupSettings group, String self, PeerClients clients) {
+        return new Formation(
+                settings,
+                () -> group,
+                new GroupSender(RaftGroupId.valueOf(group.id()), clients),
+                self,
+                electionTimeoutMax,
+                Origin.NOTHING,
+                _ -> {},
+                () -> false);
+    }
+
+    private void copyState(GroupSettings group, RaftIdentity former, StoreOptions options)
+            throws IOException {
+        RaftFolders folders = new RaftFolders(settings.walDirectory(), group.id());
+        folders.discardHalfMade(former.founders().isLogMade(group.id()));
+        var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store(group)));
+        RestoredState state = group.restoredState(settings);
+        // Either the node was joining with a restored state, or an interrupted attempt has copied
+        // the
+        // state and put the log aside.
+        if (state.isWaiting() && (former.founders().isFetching(group.id()) || !folders.hasLog())) {
+            LOG.warn("a new cluster begins with the waiting state of group {}", group.name());
+            return;
+        }
+        // The node may have run since an interrupted attempt made a copy.
+        state.discard();
+        LogPosition end =
+                state.make(
+                        "forced-" + UUID.randomUUID(),
+                        database ->
+                                OfflineState.copyWhole(
+                                        store(group),
+                                        options,
+                                        sink -> LogEntries.read(folders.log(), sink),
+                                        database));
+        LOG.warn(
+                "a new cluster begins with what {} has of group {}, up to entry {}{}",
+                former.raftId(),
+                group.name(),
+                end,
+                former.founders().isFetching(group.id())
+                        ? ": this node was still joining, so it may lack much of the data"
+                        : "");
+    }
+
+    /// Moves the log first, so that the node cannot start as a member of the former cluster with a log and
+    /// no store.
+    private void putAside(GroupSettings group) throws IOException {
+        Path stamp = GroupLeaver.stamp(group);
+        Path log = settings.walDirectory().resolve(stamp);
+        Path state = settings.dataDirectory().resolve(stamp);
+        new RaftFolders(settings.walDirectory(), group.id()).moveAll(log);
+        if (!Files.exists(store(group))) {
+            return;
+        }
+        FileTrees.createDirectories(state);
+        Files.move(store(group), state.resolve("state"));
+        FileTrees.sync(state);
+        FileTrees.sync(Objects.requireNonNull(store(group).toAbsolutePath().getParent()));
+        LOG.warn(
+                "the former log and state are in {} and {}: delete them when the new cluster has proved to hold all data",
+                log,
+                state);
+    }
+}

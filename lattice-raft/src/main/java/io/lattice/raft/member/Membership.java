@@ -1,0 +1,249 @@
+package io.lattice.raft.member;
+
+import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.raft.ratis.MemberSet;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.ratis.RatisCalls;
+import io.lattice.raft.read.ReadIndex;
+import io.lattice.proto.peer.JoinReply;
+import io.lattice.proto.peer.JoinRequest;
+import io.lattice.proto.peer.LeaveReply;
+import io.lattice.proto.peer.LeaveRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The leader's side of membership: moves the Raft configuration towards the wanted members, one step at
+/// a time. docs/membership.md describes the states and the steps.
+///
+/// A member enters and leaves the group as a listener. The voters change only when a member changes its
+/// role, and the member keeps its log and its store when it does. No progress is kept here: each step
+/// follows from the configuration, so any leader can continue what another has begun. Thread-safe.
+public final class Membership {
+    private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+
+    /// A member that has agreed to leave within this time counts as leaving.
+    private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /// A member that has been silent for this long is removed without its consent.
+    private static final long DEAD_MS = TimeUnit.SECONDS.toMillis(15);
+
+    /// A failed transfer of leadership has stalled writers, so it is repeated only after this pause.
+    private static final long FAILED_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    private final RaftView view;
+    private final ReadIndex readIndex;
+    private final Leadership leadership;
+    private final MembershipChanges changes;
+    private final Promotions promotions;
+    private final Admissions admissions;
+
+    /// When members last agreed to leave. The consent guards against a leader with an outdated manifest.
+    private final Map<String, Long> leaving = new ConcurrentHashMap<>();
+
+    private volatile @Nullable Long failedNanos;
+
+    /// Work that precedes the addition of a member.
+    @FunctionalInterface
+    public interface Preparation {
+        /// May take seconds.
+        void run() throws IOException;
+    }
+
+    /// Creates the membership of one group.
+    ///
+    /// @param members reaches members and, through [#addressOf], nodes that ask to join
+    /// @param preparation makes a checkpoint, so that a newcomer need not replay a long log
+    public Membership(
+            RatisCalls calls,
+            RaftView view,
+            ReadIndex readIndex,
+            Leadership leadership,
+            PeerSender members,
+            Preparation preparation,
+            Duration electionTimeoutMax) {
+        this.view = view;
+        this.readIndex = readIndex;
+        this.leadership = leadership;
+        this.changes = new MembershipChanges(calls, view);
+        this.promotions = new Promotions(changes, leadership, members, electionTimeoutMax);
+        this.admissions = new Admissions(changes, leadership, promotions, members, preparation);
+    }
+
+    /// Answers a node that asks to join.
+    ///
+    /// @param group names the members that may join, with their roles and addresses
+    /// @param callback runs at once, on an event loop or on a virtual thread
+    public void join(JoinRequest request, GroupSettings group, Consumer<JoinReply> callback) {
+        String nodeId = RaftId.parse(request.getRaftId()).node();
+        boolean listener = request.getListener();
+        Optional<PeerAddress> place = group.placeOf(nodeId, request.getAddress(), listener);
+        if (view.isReadyLeader() && place.isPresent()) {
+            admissions.join(request, place.get(), group.name(), callback);
+            return;
+        }
+        callback.accept(
+                refuse(
+                        request,
+                        "%s is not among the %s of group %s: %s"
+                                .formatted(
+                                        nodeId,
+                                        listener ? "listeners" : "voters",
+                                        group.name(),
+                                        group.nodeIds(listener))));
+    }
+
+    /// Returns the reply to a node that has no place in the group. If the node was removed while it
+    /// fetched the data, it serves nobody and counts as leaving.
+    public JoinReply refuse(JoinRequest request, String reason) {
+        if (!view.isReadyLeader()) {
+            String leader = view.leader();
+            return Admissions.refused(
+                    "not the leader" + (leader == null ? "" : ", who is " + leader));
+        }
+        noteLeaving(request.getRaftId());
+        return Admissions.refused(reason);
+    }
+
+    private void noteLeaving(String raftId) {
+        leaving.put(raftId, System.nanoTime());
+        leaving.keySet().retainAll(MemberSet.of(view.configuration()).raftIds());
+    }
+
+    /// Returns the address of a node that has recently asked to join, or null.
+    public @Nullable String addressOf(String raftId) {
+        return admissions.addressOf(raftId);
+    }
+
+    /// Takes one step towards the wanted members if this node leads. Missing members are not added here,
+    /// because they ask to join.
+    ///
+    /// @param voters node ids
+    /// @param listeners node ids
+    /// @param awaitAllVoters whether a voter keeps its vote until all wanted voters have theirs and keep
+    ///     up. Otherwise a majority of the remaining voters is enough
+    public void reconcile(
+            Collection<String> voters, Collection<String> listeners, boolean awaitAllVoters) {
+        RaftConfiguration configuration = changes.changeable().orElse(null);
+        if (configuration == null) {
+            return;
+        }
+        MemberSet current = MemberSet.of(configuration);
+        for (RaftPeer listener : current.listeners()) {
+            String node = MemberSet.nodeOf(listener);
+            if (voters.contains(node)) {
+                promotions.attempt(listener.getId().toString());
+            } else if (!listeners.contains(node) && isLeavingOrDead(listener)) {
+                LOG.info("{} has no place in the group any more", listener);
+                var _ = changes.change(current, current.without(listener));
+                return;
+            }
+        }
+        List<String> staying =
+                current.voters().stream()
+                        .filter(p -> voters.contains(MemberSet.nodeOf(p)))
+                        .map(p -> p.getId().toString())
+                        .toList();
+        if (staying.size() == current.voters().size()) {
+            return;
+        }
+        Set<String> keepUp = leadership.keepUp();
+        if (!staying.contains(view.raftId()) && handOver(staying, keepUp)) {
+            return;
+        }
+        long ready = staying.stream().filter(keepUp::contains).count();
+        int enough =
+                awaitAllVoters ? Math.max(voters.size(), staying.size()) : staying.size() / 2 + 1;
+        if (ready >= enough) {
+            current.voters().stream()
+                    .filter(p -> !staying.contains(p.getId().toString()))
+                    .filter(p -> !p.getId().toString().equals(view.raftId()))
+                    .filter(p -> listeners.contains(MemberSet.nodeOf(p)) || isLeavingOrDead(p))
+                    .filter(p -> isMajorityWithout(p, current, keepUp))
+                    .findFirst()
+                    .ifPresent(voter -> changes.changeRole(configuration, voter, true));
+        }
+    }
+
+    /// Returns whether a majority of the other voters keeps up. Those that are leaving count too: they
+    /// stay voters for now, and may be dead.
+    private static boolean isMajorityWithout(
+            RaftPeer voter, MemberSet current, Set<String> keepUp) {
+        List<RaftPeer> others = current.without(voter).voters();
+        return others.stream().filter(p -> keepUp.contains(p.getId().toString())).count()
+                > others.size() / 2;
+    }
+
+    /// Updates the addresses of the members if this node leads.
+    ///
+    /// @param addresses "host:port" by node id
+    public void readdress(Map<String, String> addresses) {
+        MemberSet current = changes.changeable().map(MemberSet::of).orElse(null);
+        MemberSet moved = current == null ? null : current.at(addresses).orElse(null);
+        if (current != null && moved != null) {
+            var _ = changes.change(current, moved);
+        }
+    }
+
+    private boolean isLeavingOrDead(RaftPeer member) {
+        String raftId = member.getId().toString();
+        Long agreedNanos = leaving.get(raftId);
+        return (agreedNanos != null && System.nanoTime() - agreedNanos < LEAVING_NANOS)
+                || leadership.isSilentFor(raftId, DEAD_MS);
+    }
+
+    /// Starts to transfer leadership to a voter that stays, and returns whether it did. This comes before
+    /// any other step, because the voters that stay know better than this node who may join.
+    private boolean handOver(List<String> staying, Set<String> keepUp) {
+        long now = System.nanoTime();
+        Long failed = failedNanos;
+        String successor =
+                leadership.successor(staying::contains).filter(keepUp::contains).orElse(null);
+        if (successor == null || (failed != null && now - failed < FAILED_NANOS)) {
+            return false;
+        }
+        LOG.info("this node has no place among the voters any more: {} is to lead", successor);
+        var _ =
+                leadership
+                        .moveTo(successor)
+                        .thenAccept(done -> failedNanos = done ? null : Long.valueOf(now));
+        return true;
+    }
+
+    /// Tells a node whether it is out of the group for good. That requires proof that this node leads,
+    /// and a committed configuration without the node.
+    public void confirmGone(LeaveRequest request, Duration timeout, Consumer<LeaveReply> callback) {
+        String raftId = request.getRaftId();
+        if (request.getLeaving()) {
+            noteLeaving(raftId);
+        }
+        readIndex.confirmLeadership(
+                System.nanoTime() + timeout.toNanos(),
+                confirmed -> {
+                    // In this order: an identity is in the configuration before it leaves `adding`.
+                    boolean gone =
+                            confirmed.isPresent()
+                                    && !admissions.isAdding(raftId)
+                                    && changes.changeable()
+                                            .map(MemberSet::of)
+                                            .filter(members -> !members.raftIds().contains(raftId))
+                                            .isPresent();
+                    callback.accept(LeaveReply.newBuilder().setGone(gone).build());
+                });
+    }
+}

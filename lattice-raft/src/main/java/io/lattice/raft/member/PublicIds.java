@@ -1,0 +1,48 @@
+package io.lattice.raft.member;
+
+import io.lattice.proto.peer.ProbeReply;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+
+/// Chooses the cluster id that the clients of a group see.
+///
+/// Clients such as Patroni trust that the term never goes back under one cluster id. Every log starts at
+/// the first term, so every log gets an id of its own: after a restore and after `--force-new-cluster`
+/// too. The id follows from the group and its founders' identities, which are random, so the founders need not agree on
+/// anything else. A node that joins copies it.
+final class PublicIds {
+    /// Stands for the id that version 0.2.0 derives from the cluster's name.
+    static final long BY_NAME = 0;
+
+    private PublicIds() {}
+
+    /// Returns the id of a log that is founded now.
+    ///
+    /// @param others what the other founders have said of themselves. If one of them would show its
+    ///     clients the id by name, all do
+    static long ofNewLog(UUID group, List<String> founders, Collection<ProbeReply> others) {
+        if (others.stream().anyMatch(other -> other.getMembershipVersion() == 0)) {
+            return BY_NAME;
+        }
+        byte[] names = (group + "," + String.join(",", founders)).getBytes(StandardCharsets.UTF_8);
+        // The bits of the UUID's version keep this from being 0.
+        return UUID.nameUUIDFromBytes(names).getMostSignificantBits();
+    }
+
+    /// Returns whether two ids prove that their logs are different. A node that has run version 0.2.0 may
+    /// not know its log's id.
+    static boolean differ(long one, long other) {
+        return one != BY_NAME && other != BY_NAME && one != other;
+    }
+
+    /// Returns the id of a log that other nodes have.
+    static long ofExistingLog(Collection<ProbeReply> members) {
+        return members.stream()
+                .map(ProbeReply::getPublicId)
+                .filter(id -> id != BY_NAME)
+                .findFirst()
+                .orElse(BY_NAME);
+    }
+}

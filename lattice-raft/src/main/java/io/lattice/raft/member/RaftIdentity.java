@@ -1,0 +1,144 @@
+package io.lattice.raft.member;
+
+import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.statemachine.backup.RestoredState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.UUID;
+
+/// Who this node is to Raft, kept in the [IdentityFile] of the data directory and of the log's directory, with the [Founders] of its
+/// groups.
+///
+/// A node votes under one [RaftId] in all its groups, made when its directories are first used. So a node that lost its disk
+/// can't come back under the identity that has already voted, with an empty log: it gets another one, and joins.
+/// One directory without the other's file, or with another's, means that a volume is missing or was swapped: the
+/// node refuses to start and touches nothing.
+///
+/// Both directories are locked against a second process for as long as this object is open. Thread-safe.
+public final class RaftIdentity implements AutoCloseable {
+    private static final String RAFT_ID = "raft_id";
+    private static final String CLUSTER = "cluster_id";
+
+    private final DirectoryLocks locks;
+    private final String raftId;
+    private final Founders founders;
+
+    private RaftIdentity(DirectoryLocks locks, String raftId, Founders founders) {
+        this.locks = locks;
+        this.raftId = raftId;
+        this.founders = founders;
+    }
+
+    /// Reads the identity, or makes one if both directories are empty or absent.
+    ///
+    /// @throws DirectoryException if the directories don't belong together, to this node or to this cluster, hold
+    ///     something else, or are in use
+    public static RaftIdentity open(NodeSettings settings) throws IOException {
+        List<Path> directories = List.of(settings.dataDirectory(), settings.walDirectory());
+        DirectoryLocks locks = DirectoryLocks.take(directories);
+        boolean opened = false;
+        try {
+            IdentityFile file = new IdentityFile(directories);
+            Properties stored = stored(file, settings);
+            String raftId = stored.getProperty(RAFT_ID, "");
+            Map<String, String> identity =
+                    Map.of(RAFT_ID, raftId, CLUSTER, settings.clusterId().toString());
+            RaftIdentity identified =
+                    new RaftIdentity(locks, raftId, new Founders(file, identity, stored));
+            opened = true;
+            return identified;
+        } finally {
+            if (!opened) {
+                locks.close();
+            }
+        }
+    }
+
+    /// The id of the node that a directory belongs to; empty if it belongs to none yet.
+    public static Optional<String> nodeOf(Path directory) throws IOException {
+        return Optional.ofNullable(IdentityFile.read(directory))
+                .map(stored -> stored.getProperty(RAFT_ID))
+                .map(raftId -> RaftId.parse(raftId).node());
+    }
+
+    /// Gives the node another identity, which is the only founder of some groups. Its directories are locked.
+    static void renew(NodeSettings settings, List<UUID> groups) throws IOException {
+        String raftId = RaftId.random(settings.nodeId()).toString();
+        IdentityFile file =
+                new IdentityFile(List.of(settings.dataDirectory(), settings.walDirectory()));
+        Map<String, String> identity =
+                Map.of(RAFT_ID, raftId, CLUSTER, settings.clusterId().toString());
+        try (Founders founders = new Founders(file, identity, new Properties())) {
+            founders.noteAlone(groups, raftId);
+        }
+    }
+
+    /// What the file says in both directories, and now does if there was none.
+    private static Properties stored(IdentityFile file, NodeSettings settings) throws IOException {
+        List<Properties> contents = file.read();
+        Properties data = contents.get(0);
+        Properties wal = contents.get(1);
+        if (data.isEmpty() && wal.isEmpty()) {
+            Properties made = new Properties();
+            made.setProperty(RAFT_ID, RaftId.random(settings.nodeId()).toString());
+            made.setProperty(CLUSTER, settings.clusterId().toString());
+            file.write(made);
+            return made;
+        }
+        List<Path> directories = file.directories();
+        if (data.isEmpty() != wal.isEmpty()) {
+            int missing = data.isEmpty() ? 0 : 1;
+            Path empty = directories.get(missing);
+            Path other = directories.get(1 - missing);
+            String owner = contents.get(1 - missing).getProperty(RAFT_ID);
+            throw new DirectoryException(
+                    RestoredState.isAnyWaiting(empty)
+                            ? "%s holds a restored snapshot, but %s still holds the log of %s from before the restore: move %s aside to start with the snapshot"
+                                    .formatted(empty, other, owner, other)
+                            : "%s is empty, but %s belongs to %s: a volume is missing, or one of the two was deleted; bring it back, or, if other members have the data, move both aside to rejoin as a new member"
+                                    .formatted(empty, other, owner));
+        }
+        if (!data.equals(wal)) {
+            throw new DirectoryException(
+                    "%s belongs to %s, but %s to %s: they must be of the same node"
+                            .formatted(directories.get(0), data, directories.get(1), wal));
+        }
+        requireOurs(directories.get(0), data, settings);
+        return data;
+    }
+
+    private static void requireOurs(Path directory, Properties stored, NodeSettings settings) {
+        String node = RaftId.parse(stored.getProperty(RAFT_ID, "")).node();
+        if (!node.equals(settings.nodeId())) {
+            throw new DirectoryException(
+                    "%s belongs to node %s, but this is node %s: cluster.node_id or the directory is another's"
+                            .formatted(directory, node, settings.nodeId()));
+        }
+        String cluster = settings.clusterId().toString();
+        if (!cluster.equals(stored.getProperty(CLUSTER))) {
+            throw new DirectoryException(
+                    "%s belongs to another cluster, with the id %s, but this cluster's is %s"
+                            .formatted(directory, stored.getProperty(CLUSTER), cluster));
+        }
+    }
+
+    /// As Raft knows this node: a [RaftId].
+    public String raftId() {
+        return raftId;
+    }
+
+    public Founders founders() {
+        return founders;
+    }
+
+    @Override
+    public void close() throws IOException {
+        founders.close();
+        locks.close();
+    }
+}

@@ -1,0 +1,168 @@
+package io.lattice.raft.peer;
+
+import com.google.common.net.HostAndPort;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.util.Optional;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Finds out why a member's Raft address gives no response, by connecting to it. Blocks for a few seconds at
+/// most.
+///
+/// @param address "host:port"
+/// @param tls null if this node has no certificates
+record PeerDiagnosis(String address, @Nullable PeerTls tls) {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerDiagnosis.class);
+
+    private static final int TIMEOUT_MS = 1_000;
+    private static final int HEAD_BYTES_MAX = 1_024;
+
+    /// An etcd answers this on its peer port. A Raft port of Lattice opens with a frame of HTTP/2.
+    private static final byte[] REQUEST =
+            "GET /members HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+
+    private static final char SETTINGS_FRAME = 4;
+
+    /// Why an address gives no response.
+    ///
+    /// @param down whether nothing can be reached there. Otherwise the wrong thing answers
+    record Reason(boolean down, String text) {}
+
+    /// What a port has turned out to be.
+    private enum Speaker {
+        RAFT_PORT,
+        ETCD,
+        HTTP,
+        UNKNOWN
+    }
+
+    /// Returns the reason, or nothing if the address looks like a Raft port that this node can use.
+    Optional<Reason> run() {
+        try {
+            boolean dialsWithTls = tls != null && tls.schemes().usesTls(address);
+            return (tls != null && dialsWithTls ? withTls(tls) : inPlainText())
+                    .map(text -> new Reason(false, text));
+        } catch (UnknownHostException e) {
+            return Optional.of(new Reason(true, "its host name cannot be resolved"));
+        } catch (IOException e) {
+            return Optional.of(
+                    new Reason(true, "it is down or unreachable (" + e.getMessage() + ")"));
+        }
+    }
+
+    private Optional<String> inPlainText() throws IOException {
+        Speaker speaker = plainSpeaker();
+        return speaker == Speaker.UNKNOWN
+                ? Optional.of(
+                        "it seems to speak TLS, but this node dials it in plain text: give it a peer URL with https, and give this node peer certificates")
+                : describe(speaker);
+    }
+
+    private Optional<String> withTls(PeerTls material) throws IOException {
+        String failure;
+        try (Socket socket = connect()) {
+            try (SSLSocket secured = secure(socket, material)) {
+                secured.startHandshake();
+                return describe(speakerOn(secured));
+            } catch (IOException | GeneralSecurityException e) {
+                failure = String.valueOf(e.getMessage());
+            }
+        }
+        Speaker speaker = plainSpeaker();
+        return switch (speaker) {
+            case RAFT_PORT ->
+                    Optional.of(
+                            "it speaks plain text, but this node dials it with TLS: give it a peer URL with http, or restart it with TLS");
+            case UNKNOWN -> Optional.of("the TLS handshake fails: " + failure);
+            case ETCD, HTTP -> describe(speaker);
+        };
+    }
+
+    private static Optional<String> describe(Speaker speaker) {
+        return switch (speaker) {
+            case ETCD ->
+                    Optional.of(
+                            "it is an etcd, and Lattice cannot be a member of an etcd cluster: remove this member there or start an etcd in its place, then move the data with `lattice migrate` or a snapshot");
+            case HTTP ->
+                    Optional.of("it is an HTTP server, perhaps a client port, and no Raft port");
+            case RAFT_PORT, UNKNOWN -> Optional.empty();
+        };
+    }
+
+    private Speaker plainSpeaker() throws IOException {
+        try (Socket socket = connect()) {
+            try {
+                return speakerOn(socket);
+            } catch (IOException e) {
+                LOG.debug("{} gives no response in plain text", address, e);
+                return Speaker.UNKNOWN;
+            }
+        }
+    }
+
+    private static Speaker speakerOn(Socket socket) throws IOException {
+        socket.getOutputStream().write(REQUEST);
+        InputStream in = socket.getInputStream();
+        String start = new String(in.readNBytes(4), StandardCharsets.ISO_8859_1);
+        if (!start.equals("HTTP")) {
+            return start.length() == 4 && start.charAt(0) == 0 && start.charAt(3) == SETTINGS_FRAME
+                    ? Speaker.RAFT_PORT
+                    : Speaker.UNKNOWN;
+        }
+        // Only the head is read, because etcd may keep the connection open after its response.
+        StringBuilder head = new StringBuilder(start);
+        while (head.length() < HEAD_BYTES_MAX && head.indexOf("\r\n\r\n") < 0) {
+            int next = in.read();
+            if (next < 0) {
+                break;
+            }
+            head.append((char) next);
+        }
+        if (head.indexOf("X-Etcd-Cluster-Id") >= 0) {
+            return Speaker.ETCD;
+        }
+        // A server written in Go answers plain text on a TLS port with this status.
+        return head.indexOf(" 400 ") >= 0 ? Speaker.UNKNOWN : Speaker.HTTP;
+    }
+
+    private Socket connect() throws IOException {
+        HostAndPort place = HostAndPort.fromString(address);
+        Socket socket = new Socket(Proxy.NO_PROXY);
+        // A socket that fails to connect closes itself.
+        socket.connect(new InetSocketAddress(place.getHost(), place.getPort()), TIMEOUT_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
+        return socket;
+    }
+
+    private SSLSocket secure(Socket socket, PeerTls material)
+            throws IOException, GeneralSecurityException {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(
+                new KeyManager[] {material.keyManager()},
+                new TrustManager[] {material.trustManager()},
+                null);
+        HostAndPort place = HostAndPort.fromString(address);
+        SSLSocket secured =
+                (SSLSocket)
+                        context.getSocketFactory()
+                                .createSocket(socket, place.getHost(), place.getPort(), false);
+        SSLParameters parameters = secured.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        parameters.setApplicationProtocols(new String[] {"http/1.1", "h2"});
+        secured.setSSLParameters(parameters);
+        return secured;
+    }
+}

@@ -1,0 +1,56 @@
+package io.lattice.raft.ratis;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.lattice.raft.internals.RatisInternals;
+import java.io.IOException;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.util.PeerProxyMap;
+
+/// Creates calls on Ratis' two connections to a follower. Heartbeats have one to themselves, so that
+/// they don't wait behind entries and snapshots.
+///
+/// The listener of each call runs on the connection's event loop, which saves a hand-over for each
+/// response. It must not block. Thread-safe.
+record FollowerChannels(PeerProxyMap<?> clients, RaftPeerId follower) {
+    private static final CallOptions ON_EVENT_LOOP =
+            CallOptions.DEFAULT.withExecutor(Runnable::run);
+
+    private static final MethodDescriptor<AppendEntriesRequestProto, AppendEntriesReplyProto>
+            APPEND = RaftServerProtocolServiceGrpc.getAppendEntriesMethod();
+
+    ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> heartbeats() throws IOException {
+        return heartbeatChannel().newCall(APPEND, ON_EVENT_LOOP);
+    }
+
+    ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> entries() throws IOException {
+        return dataChannel().newCall(APPEND, ON_EVENT_LOOP);
+    }
+
+    ClientCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> snapshot()
+            throws IOException {
+        return dataChannel()
+                .newCall(RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(), ON_EVENT_LOOP);
+    }
+
+    /// Ends the pause of up to two minutes that gRPC makes after a failure to connect.
+    void reconnect() throws IOException {
+        heartbeatChannel().resetConnectBackoff();
+        dataChannel().resetConnectBackoff();
+    }
+
+    private ManagedChannel heartbeatChannel() throws IOException {
+        return RatisInternals.HEARTBEAT_CHANNEL.get(clients.getProxy(follower));
+    }
+
+    private ManagedChannel dataChannel() throws IOException {
+        return RatisInternals.CHANNEL.get(clients.getProxy(follower));
+    }
+}

@@ -1,0 +1,124 @@
+package io.lattice.raft.ratis;
+
+import io.lattice.raft.peer.RaftId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftConfiguration;
+
+/// Who is in a group.
+///
+/// @param listeners those that have the data and don't vote
+public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
+    public MemberSet {
+        voters = List.copyOf(voters);
+        listeners = List.copyOf(listeners);
+    }
+
+    /// Those of now; while a change is under way, those that are to be.
+    public static MemberSet of(RaftConfiguration configuration) {
+        return new MemberSet(
+                List.copyOf(configuration.getCurrentPeers(RaftPeerRole.FOLLOWER)),
+                List.copyOf(configuration.getCurrentPeers(RaftPeerRole.LISTENER)));
+    }
+
+    /// Whether no change is under way.
+    public static boolean areSettled(RaftConfiguration configuration) {
+        // There always is a voter.
+        return configuration.getPreviousPeers().isEmpty();
+    }
+
+    public static String nodeOf(RaftPeer peer) {
+        return RaftId.parse(peer.getId().toString()).node();
+    }
+
+    /// Those in one role.
+    public List<RaftPeer> in(boolean listener) {
+        return listener ? listeners : voters;
+    }
+
+    /// The identities of all.
+    public Set<String> raftIds() {
+        return Stream.concat(voters.stream(), listeners.stream())
+                .map(peer -> peer.getId().toString())
+                .collect(Collectors.toSet());
+    }
+
+    public MemberSet without(RaftPeer peer) {
+        return new MemberSet(
+                voters.stream().filter(p -> !p.getId().equals(peer.getId())).toList(),
+                listeners.stream().filter(p -> !p.getId().equals(peer.getId())).toList());
+    }
+
+    /// The same members where they are now; empty if they are there. Ratis takes a change of addresses alone for none, so all get another
+    /// priority, which has to be the same for all: else they would hand leadership to the highest.
+    ///
+    /// @param addresses "host:port" by node id; who isn't named stays
+    public Optional<MemberSet> at(Map<String, String> addresses) {
+        boolean moved =
+                Stream.concat(voters.stream(), listeners.stream())
+                        .anyMatch(p -> !p.getAddress().equals(addressOf(p, addresses)));
+        int priority = 1 - priority();
+        return moved
+                ? Optional.of(
+                        new MemberSet(
+                                at(voters, addresses, priority),
+                                at(listeners, addresses, priority)))
+                : Optional.empty();
+    }
+
+    private static List<RaftPeer> at(
+            List<RaftPeer> members, Map<String, String> addresses, int priority) {
+        return members.stream()
+                .map(p ->
+                        RaftPeer.newBuilder(p)
+                                .setAddress(addressOf(p, addresses))
+                                .setPriority(priority)
+                                .build())
+                .toList();
+    }
+
+    private static String addressOf(RaftPeer peer, Map<String, String> addresses) {
+        return addresses.getOrDefault(nodeOf(peer), peer.getAddress());
+    }
+
+    /// The one that all members have.
+    private int priority() {
+        return voters.getFirst().getPriority();
+    }
+
+    /// Returns the member with an identity, if it has the given role.
+    public Optional<RaftPeer> find(String raftId, boolean listener) {
+        return in(listener).stream().filter(p -> p.getId().toString().equals(raftId)).findFirst();
+    }
+
+    /// Returns the voter whose place a newcomer takes: an earlier identity of the same node.
+    public Optional<RaftPeer> formerVoter(RaftPeer newcomer) {
+        return voters.stream().filter(p -> isSameNode(p, newcomer)).findFirst();
+    }
+
+    /// A node that lost its disk may have been given another id, but it has the same address.
+    private static boolean isSameNode(RaftPeer one, RaftPeer other) {
+        return nodeOf(one).equals(nodeOf(other)) || one.getAddress().equals(other.getAddress());
+    }
+
+    /// Returns these members and one more, which replaces other identities of its node in that role.
+    public MemberSet with(RaftPeer peer, boolean listener) {
+        List<RaftPeer> changed = new ArrayList<>(in(listener));
+        changed.removeIf(p -> isSameNode(p, peer));
+        changed.add(RaftPeer.newBuilder(peer).setPriority(priority()).build());
+        return listener ? new MemberSet(voters, changed) : new MemberSet(changed, listeners);
+    }
+
+    /// For the log.
+    @Override
+    public String toString() {
+        return listeners.isEmpty() ? voters.toString() : voters + " and the listeners " + listeners;
+    }
+}

@@ -1,0 +1,488 @@
+package io.lattice.raft.ratis;
+
+import io.grpc.Status;
+import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.raft.FollowerHold;
+import io.lattice.statemachine.raft.LatticeStateMachine;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.grpc.metrics.GrpcServerMetrics;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppenderBase;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.server.raftlog.segmented.LogReader;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Sends one follower of a leadership its entries, heartbeats and snapshots, and tells it what is
+/// committed. It replaces Ratis' `GrpcLogAppender`, which bounds requests but not bytes, and stops
+/// sending heartbeats while entries or a snapshot wait for a slow link.
+///
+/// Less than [#BYTES_IN_FLIGHT_MAX] and one more request are in flight. A follower that is away gets
+/// only heartbeats. A [FollowerHold] keeps what the follower still needs from being deleted.
+///
+/// [#run] has a thread of its own, and only that thread moves the follower's next index. Responses
+/// come on event loops, which only record successes and leave the rest to that thread. The methods
+/// that other classes call are thread-safe and never block. The appender's thread must never take the
+/// server's monitor, because a leader that steps down holds it while it waits for that thread.
+final class PushingAppender extends LogAppenderBase {
+    private static final Logger LOG = LoggerFactory.getLogger(PushingAppender.class);
+
+    /// A request ends with the entry that reaches this size.
+    private static final int REQUEST_BYTES = 512 << 10;
+
+    /// Well below the length of the queue before a follower's log, which blocks when it is full.
+    private static final int REQUEST_ENTRIES_MAX = 1_024;
+
+    private static final int BYTES_IN_FLIGHT_MAX = 2 << 20;
+    private static final int REQUESTS_IN_FLIGHT_MAX = 8;
+
+    /// How long a follower that is catching up from a snapshot may be silent, for a restart for
+    /// example, before its hold is released.
+    private static final long HOLD_SILENCE_MS_MAX = TimeUnit.MINUTES.toMillis(5);
+
+    private final String follower;
+    private final CommitTeller teller;
+    private final Runnable committing;
+    private final Runnable stored;
+    private final GrpcServerMetrics metrics;
+    private final FollowerChannels channels;
+    private final AppendStream heartbeats;
+    private final AppendStream entries;
+    private final SnapshotTransfers snapshots;
+    private final AtomicLong callId = new AtomicLong();
+
+    /// Responses that the appender's thread has to handle; no more than there were requests.
+    private final Queue<Rejection> rejections = new ConcurrentLinkedQueue<>();
+
+    /// The newest index that the follower should know to be committed.
+    private final AtomicLong wanted = new AtomicLong(-1);
+
+    /// The newest index that it was told of by a heartbeat or by a response to what it forwarded.
+    private final AtomicLong told = new AtomicLong(-1);
+
+    /// Whether the follower gets no entries at present, so that a new entry needn't wake the thread.
+    private volatile boolean blocked;
+
+    /// Why heartbeats failed last.
+    private volatile Status failure = Status.OK;
+
+    /// The last entry of the snapshot that the follower got, which the log may not have any more.
+    private volatile @Nullable TermIndex installed;
+
+    // Of the appender's thread.
+    private boolean catchingUpFromSnapshot;
+    private boolean unreadable;
+
+    /// Requests with a smaller call id were sent before the next index was last corrected.
+    private long firstCurrentCall;
+
+    private record Rejection(long firstIndex, AppendEntriesReplyProto response) {}
+
+    /// Called under the server's lock.
+    ///
+    /// @param committing is called before a response may advance the commit index; must not block
+    /// @param stored is called whenever the follower may have stored more; must not block
+    PushingAppender(
+            RaftServer.Division server,
+            LeaderState state,
+            FollowerInfo info,
+            CommitTeller teller,
+            Runnable committing,
+            Runnable stored) {
+        super(server, state, info);
+        this.follower = info.getId().toString();
+        this.teller = teller;
+        this.committing = committing;
+        this.stored = stored;
+        this.metrics = new GrpcServerMetrics(server.getMemberId().toString());
+        this.channels =
+                new FollowerChannels(VotesFirst.behind(getServerRpc()).getProxies(), info.getId());
+        this.heartbeats =
+                new AppendStream(
+                        channels::heartbeats,
+                        metrics.getGrpcLogAppenderLatencyTimer(follower, true),
+                        this::onResponse,
+                        this::wake);
+        this.entries =
+                new AppendStream(
+                        channels::entries,
+                        metrics.getGrpcLogAppenderLatencyTimer(follower, false),
+                        this::onResponse,
+                        this::wake);
+        this.snapshots = new SnapshotTransfers(this, server.getInfo().getCurrentTerm(), channels);
+        metrics.addPendingRequestsCount(follower, entries::requestsInFlight);
+    }
+
+    @Override
+    public void run() throws InterruptedException, IOException {
+        try (FollowerHold hold = ((LatticeStateMachine) getServer().getStateMachine()).newHold()) {
+            while (isRunning()) {
+                handleFailures();
+                handleRejections();
+                handleInstalledSnapshot();
+                // Taken first, so that the thread also wakes for a pause that ends in between.
+                long pauseNanos = entries.pauseNanos();
+                replicate(hold);
+                sendHeartbeatIfDue();
+                getLeaderState().checkHealth(getFollower());
+                getEventAwaitForSignal().await(waitNanos(pauseNanos), TimeUnit.NANOSECONDS);
+            }
+        } catch (IllegalStateException e) {
+            // Ratis asserts that the term is still that of the leadership.
+            if (isRunning()) {
+                throw e;
+            }
+            LOG.debug("{}: the leadership has ended", this, e);
+        } finally {
+            snapshots.close();
+            entries.close();
+            heartbeats.close();
+        }
+    }
+
+    private long waitNanos(long earlierPauseNanos) {
+        long heartbeat =
+                Math.max(
+                        TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()),
+                        heartbeats.pauseNanos());
+        long pause = Math.max(earlierPauseNanos, entries.pauseNanos());
+        return pause > 0 ? Math.min(pause, heartbeat) : heartbeat;
+    }
+
+    private void wake() {
+        getEventAwaitForSignal().signal();
+    }
+
+    /// Ratis calls this for each new entry. The thread is woken only if it can send something.
+    @Override
+    public void notifyLogAppender() {
+        if ((!blocked && hasRoom() && hasAppendEntries()) || hasPush(wanted.get())) {
+            wake();
+        }
+    }
+
+    @Override
+    public void triggerHeartbeat() {
+        super.triggerHeartbeat();
+        wake();
+    }
+
+    /// Runs on an event loop.
+    private void onResponse(long firstIndex, AppendEntriesReplyProto response) {
+        FollowerInfo info = getFollower();
+        info.updateLastRpcResponseTime();
+        if (response.getResult() != AppendResult.SUCCESS) {
+            rejections.add(new Rejection(firstIndex, response));
+            wake();
+            return;
+        }
+        metrics.onRequestSuccess(follower, response.getIsHearbeat());
+        getLeaderState().onFollowerCommitIndex(info, response.getFollowerCommit());
+        if (info.updateMatchIndex(response.getMatchIndex())) {
+            committing.run();
+            getLeaderState().onFollowerSuccessAppendEntries(info);
+        }
+        stored.run();
+        if (blocked) {
+            wake();
+        } else {
+            notifyLogAppender();
+        }
+    }
+
+    private void handleFailures() throws IOException {
+        AppendStream.Failure ofHeartbeats = heartbeats.poll();
+        if (ofHeartbeats != null) {
+            failure = ofHeartbeats.status();
+            noteFailure(ofHeartbeats.status(), true);
+            triggerHeartbeat();
+        }
+        AppendStream.Failure ofEntries = entries.poll();
+        if (ofEntries != null) {
+            noteFailure(ofEntries.status(), false);
+            if (ofEntries.firstIndex() != AppendStream.NO_ENTRY) {
+                continueAt(Math.min(ofEntries.firstIndex(), getFollower().getNextIndex()));
+            }
+        }
+    }
+
+    private void noteFailure(Status status, boolean heartbeat) throws IOException {
+        LOG.debug("{}: a stream failed: {}", this, status);
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            metrics.onRequestTimeout(follower, heartbeat);
+        }
+        metrics.onRequestRetry();
+        channels.reconnect();
+    }
+
+    private void handleRejections() {
+        for (Rejection next = rejections.poll(); next != null; next = rejections.poll()) {
+            AppendEntriesReplyProto response = next.response();
+            if (response.getResult() == AppendResult.NOT_LEADER) {
+                metrics.onRequestNotLeader(follower);
+                // LogAppender.onFollowerTerm would take the server's monitor.
+                getLeaderState().onFollowerTerm(getFollower(), response.getTerm());
+                continue;
+            }
+            metrics.onRequestInconsistency(follower);
+            if (response.getServerReply().getCallId() >= firstCurrentCall
+                    && !snapshots.isRunning()) {
+                goBack(next);
+            }
+        }
+    }
+
+    /// A follower may lack entries that it has confirmed, if it lost power before it synced them, so
+    /// its match index is no lower bound. What it knows to be committed equals the leader's log.
+    private void goBack(Rejection rejection) {
+        AppendEntriesReplyProto response = rejection.response();
+        long next = Math.max(response.getNextIndex(), response.getFollowerCommit() + 1);
+        if (next == rejection.firstIndex()) {
+            // The same request would be rejected again at once.
+            entries.pause();
+        }
+        continueAt(next);
+    }
+
+    private void continueAt(long index) {
+        getFollower().setNextIndex(index);
+        firstCurrentCall = callId.get();
+    }
+
+    private void handleInstalledSnapshot() throws InterruptedException {
+        TermIndex last = snapshots.poll();
+        if (last == null) {
+            return;
+        }
+        installed = last;
+        FollowerInfo info = getFollower();
+        info.updateMatchIndex(last.getIndex());
+        info.setAttemptedToInstallSnapshot();
+        continueAt(last.getIndex() + 1);
+        metrics.onInstallSnapshot();
+        getLeaderState().onFollowerCommitIndex(info, last.getIndex());
+        getLeaderState().onFollowerSuccessAppendEntries(info);
+        stored.run();
+    }
+
+    /// Sends the entries or the snapshot that the follower needs, if it can be reached.
+    private void replicate(FollowerHold hold) throws IOException {
+        if (snapshots.isRunning()) {
+            return;
+        }
+        SnapshotInfo needed = shouldInstallSnapshot();
+        if (catchingUpFromSnapshot ? silenceMs() > HOLD_SILENCE_MS_MAX : isSilent()) {
+            hold.release();
+        } else if (needed == null) {
+            long inFlight = entries.firstIndexInFlight();
+            long first =
+                    inFlight == AppendStream.NO_ENTRY ? getFollower().getNextIndex() : inFlight;
+            // A request names the term of the entry before its first one.
+            hold.keepLogFrom(first - 1);
+        }
+        blocked = needed != null || heartbeats.isFailing() || entries.pauseNanos() > 0;
+        if (!blocked) {
+            sendEntries();
+            catchingUpFromSnapshot &= hasAppendEntries();
+        } else if (needed != null && !heartbeats.isFailing() && !isSilent()) {
+            catchingUpFromSnapshot = true;
+            snapshots.begin(hold, needed.getTermIndex());
+        }
+    }
+
+    private boolean hasRoom() {
+        return entries.bytesInFlight() < BYTES_IN_FLIGHT_MAX
+                && entries.requestsInFlight() < REQUESTS_IN_FLIGHT_MAX;
+    }
+
+    /// Returns when the window is full or a heartbeat is due, or when the log lacks the next entry: it
+    /// may be purged at any moment, and the next round then sends a snapshot.
+    private void sendEntries() throws IOException {
+        while (hasRoom() && hasAppendEntries()) {
+            long next = getFollower().getNextIndex();
+            TermIndex previous = getPrevious(next);
+            List<LogEntryProto> batch = previous == null && next > 0 ? List.of() : read(next);
+            if (batch.isEmpty() || !send(entries, batch, previous)) {
+                return;
+            }
+            if (getHeartbeatWaitTimeMs() <= 0) {
+                wake();
+                return;
+            }
+        }
+    }
+
+    private List<LogEntryProto> read(long first) {
+        try {
+            List<LogEntryProto> batch =
+                    LogReader.read(getRaftLog(), first, REQUEST_ENTRIES_MAX, REQUEST_BYTES);
+            unreadable = false;
+            for (int i = 0; i < batch.size(); i++) {
+                if (isWithheld(batch.get(i))) {
+                    return batch.subList(0, i);
+                }
+            }
+            return batch;
+        } catch (IOException e) {
+            if (!unreadable && first >= getRaftLog().getStartIndex()) {
+                LOG.error("entry {} can't be read from the log for {}", first, follower, e);
+            }
+            unreadable = true;
+            entries.pause();
+            return List.of();
+        }
+    }
+
+    /// A configuration in which the follower has no vote is sent only when it is committed. Otherwise a
+    /// demoted voter could hold the longest log, unable to stand for election and refusing every other
+    /// candidate. Ratis notifies this appender of the commit.
+    private boolean isWithheld(LogEntryProto entry) {
+        return entry.hasConfigurationEntry()
+                && entry.getIndex() > getRaftLog().getLastCommittedIndex()
+                && LogProtoUtils.toRaftConfiguration(entry).getPeer(getFollowerId()) == null;
+    }
+
+    private void sendHeartbeatIfDue() throws IOException {
+        long index = wanted.get();
+        boolean push = hasPush(index);
+        if ((!push && getHeartbeatWaitTimeMs() > 0) || heartbeats.pauseNanos() > 0) {
+            return;
+        }
+        if (push) {
+            told.accumulateAndGet(index, Math::max);
+        }
+        resetHeartbeatTrigger();
+        // The follower can't have the previous entry yet if that is on its way.
+        boolean inFlight = entries.requestsInFlight() > 0 || snapshots.isRunning();
+        send(heartbeats, List.of(), inFlight ? null : getPrevious(getFollower().getNextIndex()));
+    }
+
+    /// Returns false if this node has stopped leading: it may have read entries of another leader.
+    private boolean send(
+            AppendStream stream, List<LogEntryProto> batch, @Nullable TermIndex previous)
+            throws IOException {
+        FollowerInfo info = getFollower();
+        AppendEntriesRequestProto request =
+                getLeaderState()
+                        .newAppendEntriesRequestProto(
+                                info, batch, previous, callId.getAndIncrement());
+        if (!isRunning()) {
+            return false;
+        }
+        if (!batch.isEmpty()) {
+            info.increaseNextIndex(batch.getLast().getIndex() + 1);
+        }
+        metrics.onRequestCreate(batch.isEmpty());
+        stream.send(VerifiedCommit.of(request));
+        info.updateLastRpcSendTime(batch.isEmpty());
+        return true;
+    }
+
+    /// A follower that has nothing gets the state sooner from a checkpoint than from the whole log.
+    @Override
+    public boolean shouldInstallSnapshot(boolean hasSnapshot) {
+        return super.shouldInstallSnapshot(hasSnapshot) || getFollower().getNextIndex() == 0;
+    }
+
+    /// Ratis knows the last entry of the newest checkpoint only.
+    @Override
+    public @Nullable TermIndex getPrevious(long nextIndex) {
+        TermIndex last = installed;
+        return last != null && last.getIndex() == nextIndex - 1
+                ? last
+                : super.getPrevious(nextIndex);
+    }
+
+    /// Whether the follower should be told that `index` is committed, and would believe it.
+    private boolean hasPush(long index) {
+        FollowerInfo info = getFollower();
+        return index > told.get()
+                && info.getMatchIndex() >= index
+                && info.getCommitIndex() < index
+                && entries.requestsInFlight() == 0;
+    }
+
+    /// Returns the milliseconds since the follower last responded.
+    long silenceMs() {
+        return getFollower().getLastRpcResponseTime().elapsedTimeMs();
+    }
+
+    /// Whether the follower has been silent for so long that it would be a candidate.
+    private boolean isSilent() {
+        return silenceMs() >= getServer().properties().maxRpcTimeoutMs();
+    }
+
+    /// Returns why the follower is silent, as far as that is known.
+    String trouble() {
+        return heartbeats.isFailing() ? PeerAvailability.describe(failure) : "no response";
+    }
+
+    /// Returns an upper bound of the bytes that were sent and have no response yet.
+    long bytesInFlight() {
+        if (!isRunning()) {
+            return 0;
+        }
+        return entries.bytesInFlight()
+                + (isSendingSnapshot() ? SnapshotSender.BYTES_IN_FLIGHT_MAX : 0);
+    }
+
+    boolean isSendingSnapshot() {
+        return snapshots.isRunning();
+    }
+
+    /// Whether the follower has `index` on disk. If so, the caller tells it that it is committed.
+    boolean leaveToAnswer(long index) {
+        if (getFollower().getMatchIndex() < index) {
+            return false;
+        }
+        told.accumulateAndGet(index, Math::max);
+        return true;
+    }
+
+    /// Sends the follower a message that an entry is committed, unless it knows or is away.
+    void announce(LogPosition committed) {
+        if (committed.index() > told.get() && !isSilent()) {
+            teller.tell(follower, committed);
+        }
+    }
+
+    /// Sends a heartbeat that says that `index` is committed, unless the follower has said it knows.
+    void push(long index) {
+        if (wanted.getAndAccumulate(index, Math::max) < index) {
+            notifyLogAppender();
+        }
+    }
+
+    @Override
+    public long getCallId() {
+        return callId.get();
+    }
+
+    @Override
+    public Comparator<Long> getCallIdComparator() {
+        return Comparator.naturalOrder();
+    }
+
+    @Override
+    public CompletableFuture<LifeCycle.State> stopAsync() {
+        metrics.unregister();
+        return super.stopAsync();
+    }
+}

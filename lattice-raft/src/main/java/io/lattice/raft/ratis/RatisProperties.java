@@ -1,0 +1,143 @@
+package io.lattice.raft.ratis;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.SizeInBytes;
+import org.apache.ratis.util.TimeDuration;
+
+/// Ratis' settings, each with the reason where it isn't Ratis' own default.
+public final class RatisProperties {
+    /// The largest entry that fits an append. A batch of the configured size, or one request of the largest size,
+    /// has to fit with room to spare: an entry that is too large makes the leader step down.
+    static final int ENTRY_BYTES_MAX = 8 << 20;
+
+    /// Entries that Ratis lets be under way, by its count; it doesn't always count down.
+    public static final int PERMITS = 2048;
+
+    private static final int MESSAGE_BYTES_MAX = 64 << 20;
+
+    private RatisProperties() {}
+
+    static RaftProperties of(RatisSettings settings, Path walDirectory) {
+        RaftProperties p = new PlainFolders();
+        // The default is below /tmp.
+        File wal = walDirectory.toFile();
+        RaftServerConfigKeys.setStorageDir(p, List.of(wal));
+        RaftServerConfigKeys.setRemovedGroupsDir(p, walDirectory.resolve("removed").toFile());
+        transport(p, settings);
+        elections(p, settings);
+        log(p, settings);
+        snapshots(p);
+        // Replies are empty, and nothing is ever sent again under the same id: the cache only costs
+        // heap.
+        RaftServerConfigKeys.RetryCache.setExpiryTime(p, seconds(2));
+        // Reads go through our own fence.
+        RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.DEFAULT);
+        RaftServerConfigKeys.Read.setLeaderLeaseEnabled(p, false);
+        return p;
+    }
+
+    private static void transport(RaftProperties p, RatisSettings settings) {
+        p.set(RaftConfigKeys.Rpc.TYPE_KEY, RatisTransport.Type.class.getName());
+        if (!settings.bindHost().isEmpty()) {
+            GrpcConfigKeys.Server.setHost(p, settings.bindHost());
+        }
+        GrpcConfigKeys.Server.setPort(p, settings.bindPort());
+        GrpcConfigKeys.setMessageSizeMax(p, SizeInBytes.valueOf(MESSAGE_BYTES_MAX));
+    }
+
+    private static void elections(RaftProperties p, RatisSettings settings) {
+        TimeDuration min = millis(settings.electionTimeoutMin());
+        TimeDuration max = millis(settings.electionTimeoutMax());
+        RaftServerConfigKeys.Rpc.setTimeoutMin(p, min);
+        RaftServerConfigKeys.Rpc.setTimeoutMax(p, max);
+        // A lone node has nobody to wait for.
+        boolean alone = settings.alone();
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+                p, alone ? TimeDuration.valueOf(20, TimeUnit.MILLISECONDS) : min);
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+                p, alone ? TimeDuration.valueOf(40, TimeUnit.MILLISECONDS) : max);
+        // By default a node that lost its majority doesn't campaign for 10 s.
+        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, seconds(1));
+        RaftServerConfigKeys.LeaderElection.setPreVote(p, true);
+    }
+
+    private static void log(RaftProperties p, RatisSettings settings) {
+        RaftServerConfigKeys.Log.setUseMemory(p, false);
+        RaftServerConfigKeys.Log.setSegmentSizeMax(
+                p, SizeInBytes.valueOf(settings.segmentSizeBytes()));
+        RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf(ENTRY_BYTES_MAX + 1024));
+        // A closed segment leaves the heap as soon as it can (CacheInvalidationPolicy).
+        RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 0);
+        // A full log queue blocks under the server's lock, so writes are refused before it is full.
+        RaftServerConfigKeys.Log.setQueueElementLimit(p, 4096);
+        RaftServerConfigKeys.Write.setElementLimit(p, PERMITS);
+        // With it on, a dead follower stops commits.
+        RaftServerConfigKeys.Write.setFollowerGapRatioMax(p, -1f);
+        // Either of these would advance past a failed sync.
+        RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
+        RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
+        // Composing orders appends by two more threads, and confirms what isn't stored.
+        // AppendsInTurn
+        // orders them.
+        RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
+        RaftServerConfigKeys.Log.setCorruptionPolicy(
+                p, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
+        // Otherwise every commit costs an entry and a sync more.
+        RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
+        // Otherwise a dead peer pins the log for ever.
+        RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
+        // The state machine says what can go, by bytes too; by default Ratis keeps what is less
+        // than 1,024 entries.
+        RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, 0);
+        RaftServerConfigKeys.Log.setPurgeGap(p, 1);
+        // By default the thread that applies waits in a fair lock, for each entry, behind those
+        // that append or raise the commit index: a node that replays its log under load gets no
+        // further than these. The log's parts have locks of their own. The one reader that needs
+        // this one is a leader that commits (`getEntries`), and it holds the server's monitor, as
+        // whoever appends to a leader's log does (Ratis 3.3.0).
+        RaftServerConfigKeys.Log.setReadLockEnabled(p, false);
+        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
+                p, SizeInBytes.valueOf(ENTRY_BYTES_MAX));
+    }
+
+    private static void snapshots(RaftProperties p) {
+        // The state machine makes checkpoints in the background; Ratis' own trigger would hold up
+        // applying.
+        RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(p, false);
+        RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(p, false);
+        RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(p, true);
+    }
+
+    private static TimeDuration millis(Duration duration) {
+        return TimeDuration.valueOf(duration.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static TimeDuration seconds(long seconds) {
+        return TimeDuration.valueOf(seconds, TimeUnit.SECONDS);
+    }
+
+    /// Takes a folder's name as it is. Ratis would take a comma for the end of a folder and `${…}` for a variable, and keep the log
+    /// somewhere else.
+    private static final class PlainFolders extends RaftProperties {
+        @Override
+        public File getFile(String name, File defaultValue) {
+            String folder = getRaw(name);
+            return folder == null ? defaultValue : new File(folder);
+        }
+
+        /// Only one folder is ever set.
+        @Override
+        public List<File> getFiles(String name, List<File> defaultValue) {
+            String folder = getRaw(name);
+            return folder == null ? defaultValue : List.of(new File(folder));
+        }
+    }
+}

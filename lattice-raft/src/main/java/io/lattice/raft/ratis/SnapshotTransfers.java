@@ -1,0 +1,112 @@
+package io.lattice.raft.ratis;
+
+import io.lattice.statemachine.raft.FollowerHold;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// An appender's attempts to send a snapshot: runs one [SnapshotSender] at a time, with a pause after
+/// each failure. Belongs to the appender's thread.
+final class SnapshotTransfers {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfers.class);
+
+    /// The pause doubles with each failure that follows the one before within [#SERIES_NANOS]: each
+    /// attempt verifies the files that the follower has, and its disk may be full.
+    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(8);
+    private static final long SERIES_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final LogAppender appender;
+    private final long term;
+    private final FollowerChannels channels;
+
+    private volatile @Nullable FutureTask<TermIndex> running;
+    private long failedNanos = System.nanoTime() - SERIES_NANOS;
+    private long pauseNanos;
+
+    /// @param term of the leadership to which the appender belongs
+    SnapshotTransfers(LogAppender appender, long term, FollowerChannels channels) {
+        this.appender = appender;
+        this.term = term;
+        this.channels = channels;
+    }
+
+    /// Thread-safe.
+    boolean isRunning() {
+        return running != null;
+    }
+
+    /// Begins an attempt unless there is a pause. The appender is woken when the attempt ends.
+    ///
+    /// @param newest the last entry in the newest checkpoint
+    void begin(FollowerHold hold, TermIndex newest) throws IOException {
+        if (System.nanoTime() - failedNanos < pauseNanos) {
+            return;
+        }
+        Callable<TermIndex> attempt =
+                new SnapshotSender(appender, term, channels.snapshot(), hold, newest)::send;
+        FutureTask<TermIndex> task =
+                new FutureTask<>(attempt) {
+                    @Override
+                    protected void done() {
+                        appender.getEventAwaitForSignal().signal();
+                    }
+                };
+        running = task;
+        Thread.ofPlatform().name("lattice-snapshot-sender").daemon().start(task);
+    }
+
+    /// Returns the entry up to which the follower has the state if an attempt has just succeeded.
+    @Nullable TermIndex poll() throws InterruptedException {
+        FutureTask<TermIndex> task = running;
+        if (task == null || !task.isDone()) {
+            return null;
+        }
+        running = null;
+        try {
+            TermIndex installed = task.get();
+            LOG.info(
+                    "{} has the snapshot at entry {}",
+                    appender.getFollowerId(),
+                    installed.getIndex());
+            return installed;
+        } catch (ExecutionException e) {
+            failed(e.getCause());
+            return null;
+        }
+    }
+
+    private void failed(@Nullable Throwable cause) {
+        long now = System.nanoTime();
+        pauseNanos =
+                now - failedNanos >= SERIES_NANOS
+                        ? PAUSE_NANOS_MIN
+                        : Math.min(2 * pauseNanos, PAUSE_NANOS_MAX);
+        failedNanos = now;
+        if (cause instanceof IOException) {
+            LOG.warn(
+                    "the snapshot for {} broke off: {}",
+                    appender.getFollowerId(),
+                    cause.getMessage());
+        } else {
+            LOG.warn("the snapshot for {} broke off", appender.getFollowerId(), cause);
+        }
+    }
+
+    /// Interrupts the attempt that is running.
+    void close() {
+        FutureTask<TermIndex> task = running;
+        running = null;
+        if (task != null) {
+            task.cancel(true);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package io.lattice.raft.read;
+
+import io.lattice.raft.read.WaitingRead.Committed;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/// A leader's most recent readings of its commit index, so that it can tell what was committed a moment
+/// ago. A reading covers every write that was acknowledged before its time. Missing or forgotten readings
+/// therefore make the result larger, and never wrong. Thread-safe.
+final class CommitHistory {
+    private static final int READINGS_MAX = 64;
+
+    private record Reading(long nanos, Committed committed) {}
+
+    private final ArrayDeque<Reading> readings = new ArrayDeque<>();
+
+    /// Adds a reading.
+    ///
+    /// @param nanos a time before the commit index was read
+    synchronized void add(long nanos, Committed committed) {
+        if (readings.size() == READINGS_MAX) {
+            readings.removeFirst();
+        }
+        readings.addLast(new Reading(nanos, committed));
+    }
+
+    /// Returns the first reading that is not older than a time, or null if there is none.
+    synchronized @Nullable Committed firstSince(long nanos) {
+        for (Reading reading : readings) {
+            if (reading.nanos() - nanos >= 0) {
+                return reading.committed();
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,68 @@
+package io.lattice.raft.read;
+
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.write.LeadershipView;
+import io.lattice.raft.write.Pauses;
+import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.ReadIndexRequest;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+
+/// Moves the start of a follower's new watch back to the moment when the client asked for it.
+///
+/// The follower's read index is the leader's commit index when the request for it arrived. If that request
+/// was delayed, the index includes writes that the client sent after its watch, and the watch would miss
+/// them. So the follower asks again and says how long ago the watch arrived, and the leader replies from
+/// its [CommitHistory]. The time that the second request travels only makes the result larger.
+///
+/// Thread-safe.
+final class StartCorrection {
+    /// Beyond this, watches keep their read index, so that a burst of them costs no more requests.
+    private static final int IN_FLIGHT_MAX = 4;
+
+    /// The leader's history reaches back only a few entries, and two clocks agree only over a short time.
+    private static final long AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final LeadershipView raft;
+    private final PeerSender peers;
+    private final Pauses clock;
+    private final Semaphore inFlight = new Semaphore(IN_FLIGHT_MAX);
+
+    StartCorrection(LeadershipView raft, PeerSender peers, Pauses clock) {
+        this.raft = raft;
+        this.peers = peers;
+        this.clock = clock;
+    }
+
+    /// Returns the callback for the read index of a watch that has just arrived.
+    ///
+    /// @param arrivalNanos a time by which the client's request had arrived
+    /// @param start is given the corrected index, or the read index if that cannot be improved
+    LongConsumer onArrival(long arrivalNanos, LongConsumer start) {
+        long known = raft.committedIndex();
+        return index -> {
+            String leader = raft.leader();
+            long ageNanos = clock.nanos() - arrivalNanos;
+            if (index <= known
+                    || ageNanos > AGE_NANOS_MAX
+                    || leader == null
+                    || leader.equals(raft.raftId())
+                    || !inFlight.tryAcquire()) {
+                start.accept(index);
+                return;
+            }
+            peers.send(
+                    leader,
+                    PeerRequest.newBuilder()
+                            .setReadIndex(ReadIndexRequest.newBuilder().setAgeNanos(ageNanos)),
+                    reply -> {
+                        inFlight.release();
+                        start.accept(
+                                reply != null && reply.getReadIndex().getConfirmed()
+                                        ? Math.clamp(reply.getReadIndex().getIndex(), known, index)
+                                        : index);
+                    });
+        };
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.internals;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.leader;
+
+import org.jspecify.annotations.NullMarked;

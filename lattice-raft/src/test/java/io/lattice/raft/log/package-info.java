@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.log;
+
+import org.jspecify.annotations.NullMarked;

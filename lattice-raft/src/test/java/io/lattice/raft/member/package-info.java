@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.member;
+
+import org.jspecify.annotations.NullMarked;

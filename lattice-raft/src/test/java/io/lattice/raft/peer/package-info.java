@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.peer;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.ratis;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,59 @@
+package io.lattice.raft.read;
+
+import io.lattice.raft.peer.FakePeers;
+import io.lattice.raft.write.FakeLeadershipView;
+import io.lattice.raft.write.FrozenTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+
+/// A [ReadIndex] between peers that answer when a test says so.
+abstract class ReadIndexFixture {
+    static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+    final FakeLeadershipView standing = new FakeLeadershipView();
+    final FakePeers peers = new FakePeers();
+    final ApplyWait gate = new ApplyWait();
+    final FrozenTime time = new FrozenTime();
+    final ReadIndex readIndex = new ReadIndex(standing, peers, gate, time);
+    final List<String> events = new ArrayList<>();
+
+    @BeforeEach
+    void everythingIsApplied() {
+        gate.advance(1_000);
+    }
+
+    void read(String name) {
+        read(name, time.nanos() + 1_000 * SECOND);
+    }
+
+    void read(String name, long deadlineNanos) {
+        readIndex.await(
+                deadlineNanos, () -> events.add(name), failure -> events.add(name + " " + failure));
+    }
+
+    void confirmLeadership(String name) {
+        readIndex.confirmLeadership(
+                time.nanos() + 10 * SECOND,
+                index -> events.add(name + " " + (index.isPresent() ? index.getAsLong() : "none")));
+    }
+
+    void begin(String name) {
+        readIndex.awaitMoment(
+                time.nanos(),
+                time.nanos() + 1_000 * SECOND,
+                index -> events.add(name + " " + index),
+                failure -> events.add(name + " " + failure));
+    }
+
+    /// Lets a round's patience run out.
+    void tickLater() {
+        readIndex.tick(time.nanos() + SECOND);
+    }
+
+    /// Lets the voters that a round didn't need at first be asked.
+    void hedge() {
+        readIndex.tick(time.nanos() + TimeUnit.MILLISECONDS.toNanos(20));
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.read;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.lattice.raft.write;
+
+import org.jspecify.annotations.NullMarked;

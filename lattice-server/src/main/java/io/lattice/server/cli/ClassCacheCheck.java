@@ -1,0 +1,25 @@
+package io.lattice.server.cli;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Checks the use of `lib/lattice.aot`, the cache of loaded classes and method profiles. The Java
+/// runtime ignores a cache that doesn't fit its options or jars, and only starts more slowly.
+final class ClassCacheCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(ClassCacheCheck.class);
+
+    /// The launcher sets this property when it gives the runtime the cache.
+    private static final String OFFERED = "lattice.classCache";
+
+    private ClassCacheCheck() {}
+
+    /// Logs a warning if the runtime was given the cache and doesn't use it.
+    static void warnIfUnused() {
+        boolean isUsed = System.getProperty("java.vm.info", "").contains("sharing");
+        if (Boolean.getBoolean(OFFERED) && !isUsed) {
+            LOG.warn(
+                    "the class cache is not used, so the node starts and reaches its speed more slowly. Usual causes are a heap of 32 GB or more (it is {} MiB), ZGC, and changed jars. LATTICE_JAVA_OPTS=-Xlog:aot shows the reason",
+                    Runtime.getRuntime().maxMemory() >> 20);
+        }
+    }
+}

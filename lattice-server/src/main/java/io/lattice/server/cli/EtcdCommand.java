@@ -1,0 +1,109 @@
+package io.lattice.server.cli;
+
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.etcdflags.EtcdCommandLine;
+import io.lattice.server.etcdflags.InitialMembers;
+import io.lattice.server.etcdflags.OptionException;
+import io.lattice.server.node.JoinedCluster;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/// The program `etcd`: a node of Lattice with etcd's options, variables and file. `bin/etcd` runs it.
+final class EtcdCommand {
+    /// What the program's arguments begin with.
+    static final String NAME = "etcd";
+
+    /// Of the programs that etcd has besides, which are proxies.
+    private static final List<String> PROXIES = List.of("gateway", "grpc-proxy");
+
+    private EtcdCommand() {}
+
+    /// Does what is asked for.
+    ///
+    /// @return the exit code, which is etcd's
+    static int run(
+            List<String> arguments,
+            PrintWriter out,
+            PrintWriter err,
+            Map<String, String> environment,
+            NodeRunner runner)
+            throws IOException, InterruptedException {
+        if (!arguments.isEmpty() && PROXIES.contains(arguments.getFirst())) {
+            err.printf(
+                    "etcd: found %s; allowed options only: any proxy of etcd's works in front of Lattice%n",
+                    arguments.getFirst());
+            return Main.FAILED;
+        }
+        EtcdCommandLine commandLine;
+        try {
+            commandLine =
+                    EtcdCommandLine.read(arguments, environment, Path.of("").toAbsolutePath());
+        } catch (OptionException e) {
+            err.println("etcd: " + e.getMessage());
+            if (e.isUsage()) {
+                err.println(EtcdCommandLine.USAGE);
+            }
+            return e.isUsage() ? Main.MISUSED : Main.FAILED;
+        }
+        return switch (commandLine) {
+            case EtcdCommandLine.Help(String text) -> {
+                out.println(text);
+                yield Main.DONE;
+            }
+            case EtcdCommandLine.Version() -> {
+                printVersion(out);
+                yield Main.DONE;
+            }
+            case EtcdCommandLine.Start start -> {
+                InitialMembers.takeRestored(start.folder());
+                NodeStart.takeRestored(start.folder());
+                yield NodeStart.run(
+                        start.config(),
+                        start.notices(),
+                        start.forceNewCluster(),
+                        runner,
+                        new EtcdMember(start.members()));
+            }
+        };
+    }
+
+    /// One that joins a cluster learns from the others what it is called.
+    private record EtcdMember(InitialMembers members) implements NodeRunner.Program {
+        @Override
+        public LatticeConfig settle(LatticeConfig config) throws IOException, InterruptedException {
+            if (!JoinedCluster.isJoining(config)) {
+                return config;
+            }
+            LatticeConfig settled = JoinedCluster.named(config);
+            members.keepCluster(settled.cluster().name());
+            return settled;
+        }
+
+        @Override
+        public void serving(LatticeConfig config) {
+            members.keep(config.cluster().name());
+        }
+    }
+
+    /// In etcd's form, which programs read.
+    private static void printVersion(PrintWriter out) throws IOException {
+        VersionCommand.Build build = VersionCommand.build();
+        String processor =
+                switch (System.getProperty("os.arch")) {
+                    case "aarch64" -> "arm64";
+                    case String other -> other;
+                };
+        out.printf("etcd Version: %s%n", VersionCommand.ETCD_API);
+        out.printf("Git SHA: %s%n", build.commit());
+        out.printf(
+                "Go Version: none, this is Lattice %s on Java %s%n",
+                build.version(), Runtime.version());
+        out.printf(
+                "Go OS/Arch: %s/%s%n",
+                System.getProperty("os.name").toLowerCase(Locale.ROOT), processor);
+    }
+}

@@ -1,0 +1,181 @@
+package io.lattice.server.cli;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LogbackServiceProvider;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.joran.spi.ConsoleTarget;
+import ch.qos.logback.core.spi.FilterReply;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.config.LatticeConfig.LogLevel;
+import io.lattice.server.config.LatticeConfig.Telemetry;
+import io.lattice.server.config.LogOutputs;
+import io.lattice.gateway.audit.AuditLog;
+import io.lattice.server.observability.JsonLines;
+import io.lattice.server.observability.PlainLines;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
+
+/// Sets up logging: by default to standard output, for the service manager or container to keep.
+final class Logging {
+    private static final String OWN = "io.lattice";
+
+    /// Logs each frame of HTTP/2 from debug on: passwords and tokens of clients, and what is stored.
+    private static final String LOGS_FRAMES = "io.grpc.netty";
+
+    /// Has a warning with a stack trace for each request that a client gets wrong, by making its head too large for example. The
+    /// client is told by itself. Kept here, since Java's logging forgets what nobody holds.
+    private static final java.util.logging.Logger CLIENTS_ERRORS =
+            java.util.logging.Logger.getLogger("io.grpc.netty.NettyServerHandler");
+
+    private Logging() {}
+
+    /// Names the library that logs, before the first logger is made: SLF4J would search all jars for it at each start.
+    static void useLogback() {
+        System.setProperty(
+                LoggerFactory.PROVIDER_PROPERTY_KEY, LogbackServiceProvider.class.getName());
+        System.setProperty("slf4j.internal.verbosity", "WARN");
+    }
+
+    /// Replaces whatever logging is set up. Own messages are logged from the configured level; the
+    /// libraries' from warnings, unless the level is debug or trace.
+    static void configure(Telemetry telemetry) {
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        context.reset();
+        ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        // First, so that no thread writes what the level holds back.
+        root.setLevel(libraryLevel(telemetry.logLevel()));
+        context.getLogger(OWN).setLevel(level(telemetry.logLevel()));
+        if (root.getLevel().toInt() < Level.INFO_INT) {
+            context.getLogger(LOGS_FRAMES).setLevel(Level.INFO);
+        }
+        telemetry
+                .logOutputs()
+                .targets()
+                .forEach(target -> {
+                    Appender<ILoggingEvent> appender = appender(context, telemetry, target);
+                    appender.addFilter(new LateLines());
+                    root.addAppender(appender);
+                });
+        auditLog(context, telemetry.auditLog());
+        redirectJavaLogging(telemetry.logLevel());
+    }
+
+    /// Holds back what a thread had begun to log while the context was reset: all levels are on then.
+    private static final class LateLines extends Filter<ILoggingEvent> {
+        @Override
+        public FilterReply decide(ILoggingEvent line) {
+            LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+            return context.getLogger(line.getLoggerName()).isEnabledFor(line.getLevel())
+                    ? FilterReply.NEUTRAL
+                    : FilterReply.DENY;
+        }
+    }
+
+    private static Appender<ILoggingEvent> appender(
+            LoggerContext context, Telemetry telemetry, String target) {
+        Encoder<ILoggingEvent> encoder =
+                telemetry.jsonLogs() ? new JsonLines() : plainEncoder(context);
+        encoder.setContext(context);
+        encoder.start();
+        boolean toError = target.equals(LogOutputs.STDERR);
+        if (!toError && !target.equals(LogOutputs.STDOUT)) {
+            LogOutputs outputs = telemetry.logOutputs();
+            return RollingFile.open(
+                    context,
+                    target,
+                    Path.of(target),
+                    encoder,
+                    outputs.fileBytesMax(),
+                    outputs.filesMax());
+        }
+        ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
+        console.setContext(context);
+        console.setName(target);
+        console.setTarget((toError ? ConsoleTarget.SystemErr : ConsoleTarget.SystemOut).getName());
+        console.setEncoder(encoder);
+        console.start();
+        return console;
+    }
+
+    /// For commands that print their results: libraries keep quiet.
+    static void errorsOnly() {
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.setLevel(Level.ERROR);
+        root.iteratorForAppenders()
+                .forEachRemaining(appender -> {
+                    if (appender instanceof ConsoleAppender<ILoggingEvent> console) {
+                        console.setEncoder(plainEncoder(context));
+                    }
+                });
+        redirectJavaLogging(LogLevel.ERROR);
+    }
+
+    /// The audit log goes to a file of its own, whatever the level.
+    private static void auditLog(LoggerContext context, LatticeConfig.@Nullable AuditLog audit) {
+        ch.qos.logback.classic.Logger logger = context.getLogger(AuditLog.LOGGER);
+        logger.setAdditive(false);
+        logger.setLevel(audit == null ? Level.OFF : Level.INFO);
+        if (audit == null) {
+            return;
+        }
+        JsonLines encoder = new JsonLines();
+        encoder.setContext(context);
+        encoder.start();
+        logger.addAppender(
+                RollingFile.open(
+                        context,
+                        "audit",
+                        audit.path(),
+                        encoder,
+                        audit.bytesMax(),
+                        audit.filesMax()));
+    }
+
+    /// gRPC logs by java.util.logging. Its level is set there too, so that nothing is built in vain.
+    private static void redirectJavaLogging(LogLevel level) {
+        SLF4JBridgeHandler.removeHandlersForRootLogger();
+        SLF4JBridgeHandler.install();
+        CLIENTS_ERRORS.setFilter(line -> !"Stream Error".equals(line.getMessage()));
+        java.util.logging.Logger.getLogger("")
+                .setLevel(
+                        switch (level) {
+                            case ERROR -> java.util.logging.Level.SEVERE;
+                            case WARN, INFO -> java.util.logging.Level.WARNING;
+                            case DEBUG -> java.util.logging.Level.FINE;
+                            case TRACE -> java.util.logging.Level.FINEST;
+                        });
+    }
+
+    private static Encoder<ILoggingEvent> plainEncoder(LoggerContext context) {
+        PlainLines layout = new PlainLines();
+        layout.setContext(context);
+        layout.start();
+        LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+        encoder.setLayout(layout);
+        return encoder;
+    }
+
+    private static Level level(LogLevel level) {
+        return switch (level) {
+            case ERROR -> Level.ERROR;
+            case WARN -> Level.WARN;
+            case INFO -> Level.INFO;
+            case DEBUG -> Level.DEBUG;
+            case TRACE -> Level.TRACE;
+        };
+    }
+
+    private static Level libraryLevel(LogLevel level) {
+        return level == LogLevel.INFO ? Level.WARN : level(level);
+    }
+}

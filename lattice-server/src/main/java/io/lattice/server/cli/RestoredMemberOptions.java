@@ -1,0 +1,128 @@
+package io.lattice.server.cli;
+
+import io.lattice.server.etcdflags.InitialMembers;
+import io.lattice.server.etcdflags.OptionException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/// What etcd's `snapshot restore` is told of the new cluster. As etcd, `bin/etcd` begins with that whatever its own options say;
+/// `lattice start` has it from its configuration.
+final class RestoredMemberOptions {
+    private static final String IN_CONFIGURATION = " (for bin/etcd; lattice start has ";
+
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "The node's name" + IN_CONFIGURATION + "cluster.node_id).")
+    private @Nullable String name;
+
+    @Option(
+            names = "--initial-cluster",
+            paramLabel = "NAME=URL,…",
+            description = "The members" + IN_CONFIGURATION + "cluster.peers).")
+    private @Nullable String cluster;
+
+    @Option(
+            names = "--initial-cluster-token",
+            paramLabel = "TOKEN",
+            description =
+                    "What tells the cluster from others" + IN_CONFIGURATION + "cluster.name).")
+    private @Nullable String token;
+
+    @Option(
+            names = "--initial-advertise-peer-urls",
+            paramLabel = "URL,…",
+            description = "Where the node is" + IN_CONFIGURATION + "cluster.peers).")
+    private @Nullable String urls;
+
+    @Option(
+            names = "--initial-memory-map-size",
+            paramLabel = "BYTES",
+            description = "Of no use here: nothing is mapped to memory.")
+    private long memoryMapBytes;
+
+    /// What etcdutl calls the data directory of a member.
+    Path dataDirectory() {
+        return Path.of((name == null ? "default" : name) + ".etcd");
+    }
+
+    /// Leaves the members with a store that has been restored for them.
+    void leaveBeside(Path database) throws IOException {
+        if (cluster != null) {
+            InitialMembers.leave(
+                    database.resolveSibling(""), listed(cluster), token == null ? "" : token);
+        }
+    }
+
+    private static List<String> listed(String cluster) {
+        return Arrays.stream(cluster.split(",")).map(String::strip).toList();
+    }
+
+    /// Refuses contradictions.
+    void check(CommandSpec spec) {
+        if (token != null && token.isBlank()) {
+            throw new ParameterException(
+                    spec.commandLine(), "--initial-cluster-token: found nothing; allowed a name");
+        }
+        if (memoryMapBytes < 0) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--initial-memory-map-size: found %d; allowed 0 or more"
+                            .formatted(memoryMapBytes));
+        }
+        if (cluster == null) {
+            return;
+        }
+        try {
+            InitialMembers.check(listed(cluster));
+        } catch (OptionException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage());
+        }
+        Map<String, List<String>> members = members(spec, cluster);
+        String self = name == null ? "default" : name;
+        List<String> known = members.get(self);
+        if (known == null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--name: found %s; allowed one of --initial-cluster: %s"
+                            .formatted(self, members.keySet()));
+        }
+        List<String> advertised = urls == null ? known : sorted(urls);
+        if (!known.equals(advertised)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--initial-advertise-peer-urls: found %s; allowed what --initial-cluster has for %s: %s"
+                            .formatted(advertised, self, known));
+        }
+    }
+
+    private static List<String> sorted(String list) {
+        return Arrays.stream(list.split(",")).map(String::strip).sorted().toList();
+    }
+
+    private static Map<String, List<String>> members(CommandSpec spec, String cluster) {
+        Map<String, List<String>> members = new TreeMap<>();
+        for (String entry : sorted(cluster)) {
+            int end = entry.indexOf('=');
+            if (end <= 0 || !entry.substring(end + 1).contains("://")) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        "--initial-cluster: found '%s'; allowed NAME=URL".formatted(entry));
+            }
+            members.merge(
+                    entry.substring(0, end),
+                    List.of(entry.substring(end + 1)),
+                    (one, other) -> Stream.concat(one.stream(), other.stream()).sorted().toList());
+        }
+        return members;
+    }
+}

@@ -1,0 +1,50 @@
+package io.lattice.server.cli;
+
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.util.Duration;
+import ch.qos.logback.core.util.FileSize;
+import java.nio.file.Path;
+
+/// A file that a log is appended to. Once it is full it gets the name `FILE.1`, the one before it `FILE.2`, and so on.
+final class RollingFile {
+    private static final long SIZE_CHECK_MS = 100;
+
+    private RollingFile() {}
+
+    /// @param filesMax full ones that are kept
+    static RollingFileAppender<ILoggingEvent> open(
+            LoggerContext context,
+            String name,
+            Path path,
+            Encoder<ILoggingEvent> encoder,
+            long bytesMax,
+            int filesMax) {
+        RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
+        file.setContext(context);
+        file.setName(name);
+        file.setFile(path.toString());
+        file.setEncoder(encoder);
+        FixedWindowRollingPolicy older = new FixedWindowRollingPolicy();
+        older.setContext(context);
+        older.setParent(file);
+        older.setFileNamePattern(path + ".%i");
+        older.setMinIndex(1);
+        older.setMaxIndex(filesMax);
+        older.start();
+        SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
+        size.setContext(context);
+        size.setMaxFileSize(new FileSize(bytesMax));
+        // By default it looks once a minute, in which a busy node writes far more.
+        size.setCheckIncrement(Duration.buildByMilliseconds(SIZE_CHECK_MS));
+        size.start();
+        file.setRollingPolicy(older);
+        file.setTriggeringPolicy(size);
+        file.start();
+        return file;
+    }
+}

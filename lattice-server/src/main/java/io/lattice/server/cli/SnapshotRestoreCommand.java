@@ -1,0 +1,164 @@
+package io.lattice.server.cli;
+
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.statemachine.backup.KeyspaceRestore;
+import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.backup.UnappliedWrites;
+import io.lattice.statemachine.storage.FileTrees;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/// `lattice snapshot restore FILE --data-dir DIR`: makes the data directory that a node of a new cluster begins with.
+@Command(
+        name = "restore",
+        description = {
+            "Make the data directory of a node of a new cluster out of a snapshot.",
+            "Run it for each node, with the same snapshot and the same options, and start them all."
+                    + " Nodes with other data, or none, don't form a cluster with them."
+        })
+final class SnapshotRestoreCommand implements Callable<Integer> {
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(paramLabel = "FILE", description = "The snapshot.")
+    private Path path = Path.of("");
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description =
+                    "The node's paths.data_dir, or what lattice start --dev gets as --data-dir. Is"
+                            + " created if it does not exist; else it must be empty. Without it,"
+                            + " NAME.etcd.")
+    private @Nullable Path directory;
+
+    @Option(
+            names = "--wal-dir",
+            paramLabel = "DIR",
+            description =
+                    "The node's paths.wal_dir, which must be empty or absent. Nothing is written"
+                            + " there.")
+    private @Nullable Path walDirectory;
+
+    @Option(
+            names = "--skip-hash-check",
+            description =
+                    "Take a file that doesn't end with its SHA-256: a database copied from etcd's"
+                            + " data directory. In its place, member/snap/db, it is refused if it lacks writes that are in member/wal.")
+    private boolean skipHashCheck;
+
+    @Option(
+            names = "--bump-revision",
+            paramLabel = "N",
+            defaultValue = "0",
+            description = "Raise the newest revision by so much.")
+    private long bump;
+
+    @Option(
+            names = "--mark-compacted",
+            description =
+                    "Let the newest revision be the compacted one, so that watches from before end"
+                            + " (goes with --bump-revision only, which needs it).")
+    private boolean markCompacted;
+
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            defaultValue = StandaloneManifest.FIRST_TENANT,
+            description = "Whose keys they will be (default: ${DEFAULT-VALUE}).")
+    private String tenant = StandaloneManifest.FIRST_TENANT;
+
+    @Mixin private RestoredMemberOptions member = new RestoredMemberOptions();
+
+    @Override
+    public Integer call() throws IOException {
+        if (bump < 0 || markCompacted != bump > 0) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--bump-revision and --mark-compacted: found %d and %s; allowed a number above 0 with --mark-compacted, or neither"
+                            .formatted(bump, markCompacted));
+        }
+        member.check(spec);
+        Path dataDirectory = directory == null ? member.dataDirectory() : directory;
+        requireEmpty("--data-dir", dataDirectory);
+        if (walDirectory != null) {
+            requireEmpty("--wal-dir", walDirectory);
+        }
+        boolean existed = Files.exists(dataDirectory);
+        boolean done = false;
+        try (SnapshotFile file = SnapshotFile.open(path)) {
+            boolean mayLackWrites = !file.hasDigest() && !UnappliedWrites.requireNone(file);
+            int keyspace = StandaloneManifest.keyspace(tenant);
+            String origin = RestoredState.origin(file.digest(!skipHashCheck), keyspace, bump);
+            FileTrees.createPrivateDirectory(dataDirectory);
+            KeyspaceRestore.Restored restored =
+                    RestoredState.make(
+                            dataDirectory,
+                            origin,
+                            database -> {
+                                KeyspaceRestore.Restored made =
+                                        KeyspaceRestore.run(file, database, keyspace, bump);
+                                member.leaveBeside(database);
+                                return made;
+                            });
+            done = true;
+            report(restored, dataDirectory);
+            if (mayLackWrites) {
+                warnOfUncheckedLog();
+            }
+        } finally {
+            if (!done && !existed) {
+                Files.deleteIfExists(dataDirectory);
+            }
+        }
+        return Main.DONE;
+    }
+
+    private void report(KeyspaceRestore.Restored restored, Path dataDirectory) {
+        PrintWriter out = spec.commandLine().getOut();
+        out.printf(
+                "lattice: restored revision %d with %d changes of keys, %d leases and %d users to %s%n",
+                restored.revision(),
+                restored.records(),
+                restored.leases(),
+                restored.users(),
+                dataDirectory);
+    }
+
+    private void warnOfUncheckedLog() {
+        spec.commandLine()
+                .getErr()
+                .printf(
+                        "lattice: warning: found no write-ahead log beside %s. Unless its etcd was stopped cleanly, the newest acknowledged writes are missing. Keep etcd's directories until you have checked that.%n",
+                        path);
+    }
+
+    private static void requireEmpty(String option, Path directory) throws IOException {
+        if (!Files.exists(directory)) {
+            return;
+        }
+        if (!Files.isDirectory(directory)) {
+            throw new IOException(option + ": " + directory + " is not a directory");
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            var first = entries.filter(entry -> !entry.endsWith("lost+found")).findFirst();
+            if (first.isPresent()) {
+                throw new IOException(
+                        "%s: found %s in %s; allowed an empty directory or a new one"
+                                .formatted(option, first.get().getFileName(), directory));
+            }
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.lattice.server.cli;
+
+import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.backup.SnapshotSummary;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/// `lattice snapshot status FILE`: reads a snapshot from end to end, and prints what etcdutl prints.
+@Command(
+        name = "status",
+        description = {
+            "Read a snapshot, checking all that is in it.",
+            "Prints hash, revision, number of keys, size, version."
+        })
+final class SnapshotStatusCommand implements Callable<Integer> {
+    private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB"};
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(paramLabel = "FILE", description = "The snapshot.")
+    private Path path = Path.of("");
+
+    /// How to print.
+    enum Format {
+        SIMPLE,
+        JSON
+    }
+
+    @Option(
+            names = {"-w", "--write-out"},
+            paramLabel = "simple|json",
+            defaultValue = "simple",
+            description = "Format of the output (default: ${DEFAULT-VALUE}).")
+    private Format format = Format.SIMPLE;
+
+    @Override
+    public Integer call() throws IOException {
+        SnapshotSummary summary;
+        try (SnapshotFile file = SnapshotFile.open(path)) {
+            summary = SnapshotSummary.of(file);
+        }
+        spec.commandLine()
+                .getOut()
+                .println(
+                        switch (format) {
+                            case SIMPLE ->
+                                    "%x, %d, %d, %s, %s"
+                                            .formatted(
+                                                    summary.hash(),
+                                                    summary.revision(),
+                                                    summary.keys(),
+                                                    size(summary.bytes()),
+                                                    summary.version());
+                            case JSON ->
+                                    "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}"
+                                            .formatted(
+                                                    Integer.toUnsignedLong(summary.hash()),
+                                                    summary.revision(),
+                                                    summary.keys(),
+                                                    summary.bytes(),
+                                                    summary.version());
+                        });
+        return Main.DONE;
+    }
+
+    /// In units of 1,000, with two digits at least.
+    static String size(long bytes) {
+        double value = bytes;
+        int unit = 0;
+        while (value >= 1000) {
+            value /= 1000;
+            unit++;
+        }
+        boolean small = unit > 0 && value < 9.95;
+        return String.format(Locale.ROOT, small ? "%.1f %s" : "%.0f %s", value, UNITS[unit]);
+    }
+}

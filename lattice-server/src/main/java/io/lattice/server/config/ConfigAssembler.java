@@ -1,0 +1,340 @@
+package io.lattice.server.config;
+
+import io.lattice.gateway.wire.HostPort;
+
+import io.lattice.gateway.http.BrowserAccess;
+
+import io.lattice.server.config.ConfigException.Problem;
+import io.lattice.server.config.LatticeConfig.Admin;
+import io.lattice.server.config.LatticeConfig.Auth;
+import io.lattice.server.config.LatticeConfig.Batching;
+import io.lattice.server.config.LatticeConfig.Cluster;
+import io.lattice.server.config.LatticeConfig.ControlPlane;
+import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
+import io.lattice.server.config.LatticeConfig.Durability;
+import io.lattice.server.config.LatticeConfig.Limits;
+import io.lattice.server.config.LatticeConfig.Paths;
+import io.lattice.server.config.LatticeConfig.Peer;
+import io.lattice.server.config.LatticeConfig.Raft;
+import io.lattice.server.config.LatticeConfig.Storage;
+import io.lattice.server.config.LatticeConfig.Telemetry;
+import io.lattice.server.config.LatticeConfig.Tenants;
+import io.lattice.server.config.LatticeConfig.TokenKind;
+import io.lattice.server.config.LatticeConfig.Tuning;
+import io.lattice.gateway.security.SignMethod;
+import io.lattice.gateway.security.TlsFiles;
+import io.lattice.gateway.security.TlsMaterial;
+import io.lattice.gateway.security.TokenKeys;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Turns the settings of all sources into the records: fills in defaults, derives what follows from
+/// other keys, and collects the problems of single keys, of keys together, and of the files they name.
+/// A key that is broken takes its default meanwhile, and rules that involve it are left out, so that
+/// one mistake is one problem.
+final class ConfigAssembler {
+    private static final int DEFAULT_RAFT_PORT = 2380;
+    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
+    private static final String FALLBACK_NODE_ID = "localhost";
+
+    /// By default. More threads than this wait for the disk.
+    private static final int STORE_THREADS_MAX = 16;
+
+    private final Settings settings;
+    private final TlsAssembler tls;
+
+    ConfigAssembler(Settings settings) {
+        this.settings = settings;
+        this.tls = new TlsAssembler(settings);
+    }
+
+    LatticeConfig assemble() throws ConfigException {
+        GrpcListener grpc = grpc(tls.listener());
+        ControlPlane controlPlane = controlPlane(grpc);
+        boolean placed = controlPlane.mode() == ControlPlaneMode.CLUSTOR;
+        Cluster cluster = cluster(grpc, placed);
+        Storage storage = storage(placed ? 0 : cluster.majority());
+        Tenants tenants = new TenantAssembler(settings).assemble();
+        if (placed) {
+            manifestsPart();
+        }
+        Telemetry telemetry =
+                new Telemetry(
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_ENABLED),
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_OWN_PORT)
+                                ? settings.getOrDefault(ConfigKeys.TELEMETRY_METRICS_BIND)
+                                : null,
+                        orElse(settings.get(ConfigKeys.TELEMETRY_METRICS_URLS), List.of()),
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_LEVEL),
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_JSON_LOGS),
+                        new LogOutputs(
+                                settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_OUTPUTS),
+                                settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_FILE_BYTES),
+                                settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_FILES)),
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_SLOW_REQUEST),
+                        auditLog());
+        Tuning tuning = tuning();
+
+        for (ConfigRules.Violation violation :
+                ConfigRules.check(
+                        controlPlane, cluster, grpc, storage, tenants, telemetry, tuning)) {
+            if (violation.keys().stream().noneMatch(settings::isBroken)) {
+                settings.report(
+                        violation.keys().getFirst(), violation.found(), violation.allowed());
+            }
+        }
+        List<Problem> problems = settings.problems();
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+        return new LatticeConfig(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning);
+    }
+
+    private ControlPlane controlPlane(GrpcListener grpc) {
+        return new ControlPlane(
+                settings.getOrDefault(ConfigKeys.CONTROL_PLANE_MODE),
+                orElse(settings.get(ConfigKeys.CONTROL_PLANE_ENDPOINTS), List.of()),
+                tls.controlPlane(grpc),
+                settings.getOrDefault(ConfigKeys.CONTROL_PLANE_CACHE_TTL),
+                settings.getOrDefault(ConfigKeys.CONTROL_PLANE_CACHE_GRACE));
+    }
+
+    /// What the manifest says can't be said here as well.
+    private void manifestsPart() {
+        if (settings.has(ConfigKeys.CLUSTER_RAFT_ADDRESS)) {
+            settings.report(
+                    ConfigKeys.CLUSTER_RAFT_ADDRESS,
+                    String.valueOf(settings.get(ConfigKeys.CLUSTER_RAFT_ADDRESS)),
+                    "nothing if control_plane.mode is \"clustor\": the manifest has the nodes'"
+                            + " addresses");
+        }
+        for (String tenant : settings.tenants()) {
+            settings.report(
+                    TenantKeys.table(tenant),
+                    "a tenant",
+                    "none if control_plane.mode is \"clustor\": the manifest has the tenants");
+        }
+    }
+
+    private LatticeConfig.@Nullable AuditLog auditLog() {
+        @Nullable Path path = settings.getPath(ConfigKeys.TELEMETRY_AUDIT_LOG);
+        return path == null
+                ? null
+                : new LatticeConfig.AuditLog(
+                        path,
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_AUDIT_READS),
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_AUDIT_BYTES),
+                        settings.getOrDefault(ConfigKeys.TELEMETRY_AUDIT_FILES));
+    }
+
+    private GrpcListener grpc(@Nullable TlsFiles tls) {
+        return new GrpcListener(
+                settings.getOrDefault(ConfigKeys.GRPC_BIND),
+                orElse(settings.get(ConfigKeys.GRPC_MORE_BINDS), List.of()),
+                orElse(settings.get(ConfigKeys.GRPC_PLAIN_BINDS), List.of()),
+                tls,
+                settings.getOrDefault(ConfigKeys.GRPC_CLIENT_CERTIFICATES),
+                settings.getOrDefault(ConfigKeys.GRPC_MIN_TLS_VERSION),
+                orElse(settings.get(ConfigKeys.GRPC_CIPHER_SUITES), List.of()),
+                settings.getOrDefault(ConfigKeys.GRPC_MAX_CONNECTIONS),
+                settings.getOrDefault(ConfigKeys.GRPC_IDLE_TIMEOUT),
+                new BrowserAccess(
+                        settings.getOrDefault(ConfigKeys.GRPC_CORS_ORIGINS),
+                        settings.getOrDefault(ConfigKeys.GRPC_ALLOWED_HOSTS)));
+    }
+
+    /// @param placed whether the manifest places the nodes
+    private Cluster cluster(GrpcListener grpc, boolean placed) {
+        @Nullable List<Peer> givenPeers = settings.get(ConfigKeys.CLUSTER_PEERS);
+        boolean alone = !placed && (givenPeers == null || givenPeers.isEmpty());
+        @Nullable String givenId = settings.get(ConfigKeys.CLUSTER_NODE_ID);
+        String nodeId = givenId != null ? givenId : hostName();
+        // A node without peers has nobody to talk to: its Raft port stays on the loopback
+        // interface.
+        HostPort raftBind =
+                orElse(
+                        settings.get(ConfigKeys.CLUSTER_RAFT_BIND),
+                        new HostPort(alone ? "127.0.0.1" : "0.0.0.0", DEFAULT_RAFT_PORT));
+        HostPort raftAddress = raftAddress(nodeId, raftBind, orElse(givenPeers, List.of()));
+        List<Peer> peers =
+                alone ? List.of(new Peer(nodeId, raftAddress)) : orElse(givenPeers, List.of());
+        @Nullable List<URI> urls = settings.get(ConfigKeys.CLUSTER_CLIENT_URLS);
+        @Nullable TlsFiles raftTls = tls.raftPort(grpc, peers.size() == 1, Cluster.hasUrls(peers));
+        return new Cluster(
+                settings.getOrDefault(ConfigKeys.CLUSTER_NAME),
+                nodeId,
+                settings.get(ConfigKeys.CLUSTER_MEMBER_NAME),
+                raftBind,
+                orElse(settings.get(ConfigKeys.CLUSTER_MORE_RAFT_BINDS), List.of()),
+                raftAddress,
+                peers,
+                settings.getOrDefault(ConfigKeys.CLUSTER_INITIAL_STATE),
+                urls == null || urls.isEmpty() ? List.of(clientUrl(grpc, raftAddress)) : urls,
+                givenId != null,
+                raftTls,
+                tls.caller(raftTls),
+                raftTls == null || settings.getOrDefault(ConfigKeys.CLUSTER_INSECURE));
+    }
+
+    private HostPort raftAddress(String nodeId, HostPort raftBind, List<Peer> peers) {
+        @Nullable HostPort given = settings.get(ConfigKeys.CLUSTER_RAFT_ADDRESS);
+        if (given != null) {
+            return given;
+        }
+        return peers.stream()
+                .filter(peer -> peer.nodeId().equals(nodeId))
+                .map(Peer::raftAddress)
+                .findFirst()
+                .orElseGet(() ->
+                        raftBind.isWildcard()
+                                ? new HostPort(hostName(), raftBind.port())
+                                : raftBind);
+    }
+
+    private static URI clientUrl(GrpcListener grpc, HostPort raftAddress) {
+        HostPort address = grpc.bind();
+        if (address.isWildcard()) {
+            // Nobody dials the Raft port of a node without peers, but clients come from anywhere.
+            Optional<String> reachable =
+                    raftAddress.isLoopback()
+                            ? ReachableHost.find(certificate(grpc.tls()))
+                            : Optional.empty();
+            address = new HostPort(reachable.orElse(raftAddress.host()), address.port());
+        }
+        return URI.create((grpc.insecure() ? "http://" : "https://") + address.fromElsewhere());
+    }
+
+    private static @Nullable X509Certificate certificate(@Nullable TlsFiles files) {
+        try {
+            return files == null ? null : TlsMaterial.load(files).chain().getFirst();
+        } catch (IOException reported) {
+            return null;
+        }
+    }
+
+    /// @param majority what quorum_size is if it isn't given
+    private Storage storage(int majority) {
+        Durability durability =
+                new Durability(
+                        settings.getOrDefault(ConfigKeys.DURABILITY_MODE),
+                        orElse(settings.get(ConfigKeys.DURABILITY_QUORUM_SIZE), majority),
+                        settings.getOrDefault(ConfigKeys.DURABILITY_FSYNC_POLICY));
+        Path data = directory(ConfigKeys.PATHS_DATA_DIR);
+        Path wal = directory(ConfigKeys.PATHS_WAL_DIR);
+        return new Storage(durability, new Paths(data, wal));
+    }
+
+    private Path directory(ConfigKey<Path> key) {
+        @Nullable Path path = settings.getPath(key);
+        if (path == null) {
+            return Path.of(key.name()).toAbsolutePath();
+        }
+        if (Files.exists(path) && !Files.isDirectory(path)) {
+            settings.report(
+                    key,
+                    ValueType.quote(path.toString()) + ", which is not a directory",
+                    "a directory, or a path where one can be made");
+        }
+        return path;
+    }
+
+    private Tuning tuning() {
+        return new Tuning(
+                new Raft(
+                        settings.getOrDefault(ConfigKeys.RAFT_ELECTION_TIMEOUT_MIN),
+                        settings.getOrDefault(ConfigKeys.RAFT_ELECTION_TIMEOUT_MAX),
+                        settings.getOrDefault(ConfigKeys.RAFT_SNAPSHOT_THRESHOLD),
+                        settings.getOrDefault(ConfigKeys.RAFT_LOG_RETAINED),
+                        settings.getOrDefault(ConfigKeys.RAFT_SEGMENT_SIZE),
+                        settings.getOrDefault(ConfigKeys.RAFT_CORRUPTION_CHECK_INTERVAL),
+                        settings.getOrDefault(ConfigKeys.RAFT_CORRUPTION_CHECK_AT_START)),
+                new Batching(
+                        settings.getOrDefault(ConfigKeys.BATCHING_MAX_BYTES),
+                        settings.getOrDefault(ConfigKeys.BATCHING_MAX_COMMANDS),
+                        settings.getOrDefault(ConfigKeys.BATCHING_MAX_WAIT),
+                        settings.getOrDefault(ConfigKeys.BATCHING_QUEUE_CAPACITY)),
+                new Limits(
+                        settings.getOrDefault(ConfigKeys.LIMITS_REQUEST_BYTES),
+                        settings.getOrDefault(ConfigKeys.LIMITS_TXN_OPS),
+                        orElse(settings.get(ConfigKeys.LIMITS_TXN_WORK), 0L),
+                        settings.getOrDefault(ConfigKeys.LIMITS_TXN_WORK_PER_SECOND),
+                        settings.getOrDefault(ConfigKeys.LIMITS_REQUEST_TIMEOUT),
+                        settings.getOrDefault(ConfigKeys.LIMITS_BACKEND_QUOTA),
+                        settings.getOrDefault(ConfigKeys.LIMITS_WATCH_PROGRESS_INTERVAL),
+                        settings.getOrDefault(ConfigKeys.LIMITS_GROUPS),
+                        orElse(settings.get(ConfigKeys.LIMITS_STORE_THREADS), storeThreads()),
+                        LimitKeys.read(settings)),
+                new Admin(
+                        settings.getOrDefault(ConfigKeys.ADMIN_DRAIN_TIMEOUT),
+                        settings.getOrDefault(ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT),
+                        settings.getOrDefault(ConfigKeys.ADMIN_STRICT_RECONFIG_CHECK),
+                        orElse(settings.get(ConfigKeys.ADMIN_IDENTITIES), List.of())),
+                new Auth(
+                        settings.getOrDefault(ConfigKeys.AUTH_TOKEN),
+                        settings.getOrDefault(ConfigKeys.AUTH_TOKEN_TTL),
+                        settings.getOrDefault(ConfigKeys.AUTH_BCRYPT_COST),
+                        settings.getOrDefault(ConfigKeys.AUTH_CERTIFICATE_USERS),
+                        tokenKeys()));
+    }
+
+    private static int storeThreads() {
+        return Math.clamp(Runtime.getRuntime().availableProcessors(), 2, STORE_THREADS_MAX);
+    }
+
+    /// Null unless tokens are signed.
+    private @Nullable TokenKeys tokenKeys() {
+        if (settings.getOrDefault(ConfigKeys.AUTH_TOKEN) != TokenKind.JWT) {
+            return null;
+        }
+        String method = settings.getOrDefault(ConfigKeys.AUTH_JWT_SIGN_METHOD);
+        @Nullable Path privateKey = settings.getPath(ConfigKeys.AUTH_JWT_PRIVATE_KEY);
+        @Nullable Path publicKey = settings.getPath(ConfigKeys.AUTH_JWT_PUBLIC_KEY);
+        try {
+            return TokenKeys.load(SignMethod.of(method).orElseThrow(), privateKey, publicKey);
+        } catch (IOException | GeneralSecurityException e) {
+            boolean alone = privateKey == null && publicKey != null;
+            settings.report(
+                    alone ? ConfigKeys.AUTH_JWT_PUBLIC_KEY : ConfigKeys.AUTH_JWT_PRIVATE_KEY,
+                    e instanceof NoSuchFileException
+                            ? "a file that doesn't exist: " + e.getMessage()
+                            : String.valueOf(e.getMessage()),
+                    "keys for auth.jwt_sign_method = \"" + method + "\"");
+            return null;
+        }
+    }
+
+    /// This machine's name, if it can be a node id.
+    private String hostName() {
+        String name;
+        try {
+            // The name that the kernel was given; asking the resolver could answer an alias.
+            name = Files.readString(HOST_NAME).strip();
+        } catch (IOException e) {
+            settings.report(
+                    ConfigKeys.CLUSTER_NODE_ID,
+                    "nothing, and the host name can't be read (" + e + ")",
+                    ConfigKeys.CLUSTER_NODE_ID.type().allowed());
+            return FALLBACK_NODE_ID;
+        }
+        if (ConfigKeys.CLUSTER_NODE_ID.type().accepts().test(name)) {
+            return name;
+        }
+        settings.report(
+                ConfigKeys.CLUSTER_NODE_ID,
+                "nothing, and the host name " + ValueType.quote(name) + " can't be used",
+                ConfigKeys.CLUSTER_NODE_ID.type().allowed());
+        return FALLBACK_NODE_ID;
+    }
+
+    private static <T> T orElse(@Nullable T value, T other) {
+        return value != null ? value : other;
+    }
+}

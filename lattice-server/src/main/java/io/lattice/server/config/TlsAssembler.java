@@ -1,0 +1,250 @@
+package io.lattice.server.config;
+
+import io.lattice.server.config.LatticeConfig.ClientCertificates;
+import io.lattice.gateway.security.PeerRules;
+import io.lattice.gateway.security.TlsFiles;
+import io.lattice.gateway.security.TlsMaterial;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Finds out which TLS files each port and connection has, and what is wrong with them.
+final class TlsAssembler {
+    private final Settings settings;
+
+    TlsAssembler(Settings settings) {
+        this.settings = settings;
+    }
+
+    /// The client port's; null: plain text. TLS and `insecure` exclude each other, and one of them is needed.
+    @Nullable TlsFiles listener() {
+        boolean insecure = settings.getOrDefault(ConfigKeys.GRPC_INSECURE);
+        boolean withoutCa =
+                settings.getOrDefault(ConfigKeys.GRPC_CLIENT_CERTIFICATES)
+                        == ClientCertificates.NONE;
+        if (withoutCa) {
+            refuseCa(ConfigKeys.GRPC_CLIENT_CA, "client_certificates is \"none\"");
+        }
+        boolean anyFile =
+                Stream.of(
+                                ConfigKeys.GRPC_TLS_CHAIN,
+                                ConfigKeys.GRPC_TLS_KEY,
+                                ConfigKeys.GRPC_CLIENT_CA)
+                        .anyMatch(settings::has);
+        if (insecure && anyFile) {
+            settings.report(
+                    ConfigKeys.GRPC_INSECURE,
+                    "true together with TLS files",
+                    "either insecure = true or the three TLS files");
+        } else if (!insecure && !anyFile && !settings.isBroken(ConfigKeys.GRPC_INSECURE)) {
+            settings.report(
+                    ConfigKeys.GRPC_TLS_CHAIN,
+                    "no TLS files and no insecure = true",
+                    "tls_chain_path, tls_key_path and client_ca_path, or insecure = true to listen"
+                            + " without TLS");
+        }
+        return files(
+                ConfigKeys.GRPC_TLS_CHAIN,
+                ConfigKeys.GRPC_TLS_KEY,
+                withoutCa ? null : ConfigKeys.GRPC_CLIENT_CA,
+                rules(
+                        !withoutCa && !insecure,
+                        null,
+                        ConfigKeys.GRPC_CLIENT_HOSTS,
+                        ConfigKeys.GRPC_CLIENT_CRL),
+                ConfigKeys.GRPC_CLIENT_CRL,
+                TlsMaterial::portProblems);
+    }
+
+    /// What the node shows the control plane: files for that, or those of the client port if they say whom to trust.
+    @Nullable TlsFiles controlPlane(GrpcListener grpc) {
+        TlsFiles own =
+                files(
+                        ConfigKeys.CONTROL_PLANE_TLS_CHAIN,
+                        ConfigKeys.CONTROL_PLANE_TLS_KEY,
+                        ConfigKeys.CONTROL_PLANE_TLS_CA,
+                        PeerRules.NONE,
+                        ConfigKeys.CONTROL_PLANE_TLS_CA,
+                        TlsMaterial::problems);
+        return own != null
+                ? own
+                : grpc.tls() != null && grpc.tls().ca() != null
+                        ? grpc.tls().towards(PeerRules.NONE)
+                        : null;
+    }
+
+    /// The files for the Raft port and for dialling other nodes; null if there are none.
+    ///
+    /// @param alone whether there are no other nodes
+    /// @param dialsByUrl whether a node with a plain-text port may have files to dial others with
+    @Nullable TlsFiles raftPort(GrpcListener grpc, boolean alone, boolean dialsByUrl) {
+        boolean anyone =
+                settings.getOrDefault(ConfigKeys.CLUSTER_PEER_CERTIFICATES) == PeerCertificates.ANY;
+        if (anyone) {
+            refuseCa(ConfigKeys.CLUSTER_TLS_CA, "peer_certificates is \"any\"");
+        }
+        boolean dialsWithTls = dialsByUrl && settings.has(ConfigKeys.CLUSTER_TLS_CHAIN);
+        boolean insecure = settings.getOrDefault(ConfigKeys.CLUSTER_INSECURE) && !dialsWithTls;
+        TlsFiles clients = grpc.tls();
+        boolean checked =
+                !insecure
+                        && !anyone
+                        && (settings.has(ConfigKeys.CLUSTER_TLS_CA)
+                                || (clients != null && clients.ca() != null));
+        PeerRules rules =
+                rules(
+                        checked,
+                        ConfigKeys.CLUSTER_PEER_NAMES,
+                        ConfigKeys.CLUSTER_PEER_HOSTS,
+                        ConfigKeys.CLUSTER_CRL);
+        TlsFiles own =
+                files(
+                        ConfigKeys.CLUSTER_TLS_CHAIN,
+                        ConfigKeys.CLUSTER_TLS_KEY,
+                        anyone ? null : ConfigKeys.CLUSTER_TLS_CA,
+                        rules,
+                        ConfigKeys.CLUSTER_CRL,
+                        TlsMaterial::portProblems);
+        if (insecure && own != null) {
+            settings.report(
+                    ConfigKeys.CLUSTER_INSECURE,
+                    "true together with TLS files",
+                    "either insecure = true or the TLS files of cluster");
+        }
+        if (insecure || own != null) {
+            return insecure ? null : own;
+        }
+        if (clients == null) {
+            return null;
+        }
+        if (clients.ca() != null) {
+            return inherited(clients, rules);
+        }
+        if (!alone) {
+            settings.report(
+                    ConfigKeys.CLUSTER_TLS_CHAIN,
+                    "nothing, and no client_ca_path that the nodes could have in common",
+                    "tls_chain_path, tls_key_path and tls_ca_path of cluster, or insecure = true");
+        }
+        // Nobody has to come in, so only the node itself is trusted.
+        return new TlsFiles(clients.chain(), clients.key(), clients.chain());
+    }
+
+    /// What the node shows the others that it calls; null: the same as on its port.
+    ///
+    /// @param port of the Raft port; null for plain text
+    @Nullable TlsFiles caller(@Nullable TlsFiles port) {
+        boolean any =
+                settings.has(ConfigKeys.CLUSTER_CALLER_CHAIN)
+                        || settings.has(ConfigKeys.CLUSTER_CALLER_KEY);
+        if (any && (port == null || port.ca() == null)) {
+            settings.report(
+                    ConfigKeys.CLUSTER_CALLER_CHAIN,
+                    "a certificate",
+                    "nothing unless the Raft port checks certificates");
+            return null;
+        }
+        TlsFiles own =
+                files(
+                        ConfigKeys.CLUSTER_CALLER_CHAIN,
+                        ConfigKeys.CLUSTER_CALLER_KEY,
+                        null,
+                        PeerRules.NONE,
+                        ConfigKeys.CLUSTER_CRL,
+                        TlsMaterial::problems);
+        return own == null || port == null
+                ? null
+                : new TlsFiles(own.chain(), own.key(), port.ca(), port.peers());
+    }
+
+    /// The client port's files for the Raft port. Whom the clients' list has revoked doesn't come in there either, unless there is another list.
+    private TlsFiles inherited(TlsFiles clients, PeerRules rules) {
+        Path revoked = rules.revoked() == null ? clients.peers().revoked() : rules.revoked();
+        TlsFiles files =
+                clients.towards(new PeerRules(rules.commonNames(), rules.hosts(), revoked));
+        if (rules.revoked() != null) {
+            TlsMaterial.problems(files).stream()
+                    .filter(problem -> problem.part() == TlsMaterial.Part.REVOKED)
+                    .forEach(problem ->
+                            settings.report(
+                                    ConfigKeys.CLUSTER_CRL, problem.found(), problem.allowed()));
+        }
+        return files;
+    }
+
+    private void refuseCa(ConfigKey<Path> ca, String reason) {
+        if (settings.has(ca)) {
+            settings.report(ca, "a CA", "nothing if " + reason);
+        }
+    }
+
+    /// What peers' certificates have to be, besides.
+    ///
+    /// @param checked whether they are checked at all
+    /// @param namesKey null: there are no rules for common names
+    private PeerRules rules(
+            boolean checked,
+            @Nullable ConfigKey<List<String>> namesKey,
+            ConfigKey<List<String>> hostsKey,
+            ConfigKey<Path> crlKey) {
+        if (!checked) {
+            Stream.of(namesKey, hostsKey, crlKey)
+                    .filter(key -> key != null && settings.has(key))
+                    .forEach(key ->
+                            settings.report(
+                                    key, "a value", "nothing unless certificates are checked"));
+            return PeerRules.NONE;
+        }
+        return new PeerRules(
+                namesKey == null ? List.of() : list(namesKey),
+                list(hostsKey),
+                settings.getPath(crlKey));
+    }
+
+    private List<String> list(ConfigKey<List<String>> key) {
+        List<String> names = settings.get(key);
+        return names == null ? List.of() : names;
+    }
+
+    /// @param caKey null: there is no CA
+    /// @param crlKey of the peers' rules
+    private @Nullable TlsFiles files(
+            ConfigKey<Path> chainKey,
+            ConfigKey<Path> keyKey,
+            @Nullable ConfigKey<Path> caKey,
+            PeerRules peers,
+            ConfigKey<Path> crlKey,
+            Function<TlsFiles, List<TlsMaterial.Problem>> check) {
+        List<ConfigKey<Path>> keys =
+                Stream.of(chainKey, keyKey, caKey).filter(Objects::nonNull).toList();
+        List<ConfigKey<Path>> missing = keys.stream().filter(key -> !settings.has(key)).toList();
+        if (missing.size() == keys.size()) {
+            return null;
+        }
+        for (ConfigKey<Path> key : missing) {
+            settings.report(key, "nothing", "a path, since the other TLS files are given");
+        }
+        Path chain = settings.getPath(chainKey);
+        Path key = settings.getPath(keyKey);
+        Path ca = caKey == null ? null : settings.getPath(caKey);
+        if (chain == null || key == null || (ca == null && caKey != null)) {
+            return null;
+        }
+        TlsFiles files = new TlsFiles(chain, key, ca, peers);
+        check.apply(files)
+                .forEach(problem -> {
+                    ConfigKey<Path> culprit =
+                            switch (problem.part()) {
+                                case CHAIN -> chainKey;
+                                case KEY -> keyKey;
+                                case CA -> caKey == null ? chainKey : caKey;
+                                case REVOKED -> crlKey;
+                            };
+                    settings.report(culprit, problem.found(), problem.allowed());
+                });
+        return files;
+    }
+}

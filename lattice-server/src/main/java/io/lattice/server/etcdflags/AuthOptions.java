@@ -1,0 +1,60 @@
+package io.lattice.server.etcdflags;
+
+import java.util.Arrays;
+import java.util.List;
+
+/// Translates the options about users: `--auth-token=jwt,priv-key=FILE,sign-method=RS256,ttl=10m` and its like.
+final class AuthOptions {
+    private static final String TOKEN = "auth-token";
+
+    private final GivenOptions options;
+    private final OptionSettings settings;
+    private final List<String> notices;
+
+    /// @param notices is added what the log should say
+    AuthOptions(GivenOptions options, OptionSettings settings, List<String> notices) {
+        this.options = options;
+        this.settings = settings;
+        this.notices = notices;
+    }
+
+    void translate() throws OptionException {
+        settings.set("auth.bcrypt_cost", options.text("bcrypt-cost"), "bcrypt-cost");
+        settings.set(
+                "auth.certificate_users", options.isOn("client-cert-auth"), "client-cert-auth");
+        List<String> parts =
+                Arrays.stream(options.text(TOKEN).split(",")).map(String::strip).toList();
+        settings.set("auth.token", parts.getFirst(), TOKEN);
+        if (parts.getFirst().equals("simple")) {
+            settings.set(
+                    "auth.token_ttl_seconds", options.text("auth-token-ttl"), "auth-token-ttl");
+        }
+        for (String part : parts.subList(1, parts.size())) {
+            int equals = part.indexOf('=');
+            String value = part.substring(equals + 1);
+            switch (equals < 0 ? "" : part.substring(0, equals)) {
+                case "priv-key" -> settings.set("auth.jwt_private_key_path", value, TOKEN);
+                case "pub-key" -> settings.set("auth.jwt_public_key_path", value, TOKEN);
+                case "sign-method" -> settings.set("auth.jwt_sign_method", value, TOKEN);
+                case "ttl" -> settings.set("auth.token_ttl_seconds", seconds(value), TOKEN);
+                case "" ->
+                        throw OptionException.of(
+                                "--auth-token: found \"%s\"; allowed NAME=VALUE".formatted(part));
+                default ->
+                        // As in etcd.
+                        notices.add(
+                                "--auth-token: %s has no effect; known are priv-key=, pub-key=, sign-method= and ttl="
+                                        .formatted(part));
+            }
+        }
+    }
+
+    private static long seconds(String ttl) throws OptionException {
+        String nanos = ValueKind.DURATION.kept(ttl);
+        if (nanos == null) {
+            throw OptionException.of(
+                    "--auth-token: found ttl=%s; allowed a time such as 10m".formatted(ttl));
+        }
+        return Long.parseLong(nanos) / 1_000_000_000;
+    }
+}

@@ -1,0 +1,50 @@
+package io.lattice.server.etcdflags;
+
+import io.lattice.server.etcdflags.EtcdOption.Effect;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/// The table of all of etcd's options.
+final class EtcdOptions {
+    private static final String TABLE = "options.txt";
+    private static final int COLUMNS = 5;
+    private static final Map<String, EtcdOption> BY_NAME = read();
+
+    private EtcdOptions() {}
+
+    /// All of them by name, in the order of etcd's help.
+    static Map<String, EtcdOption> byName() {
+        return BY_NAME;
+    }
+
+    private static Map<String, EtcdOption> read() {
+        String table;
+        try (InputStream in = EtcdOptions.class.getResourceAsStream(TABLE)) {
+            if (in == null) {
+                throw new IllegalStateException("the build left out " + TABLE);
+            }
+            table = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(TABLE + " can't be read", e);
+        }
+        Map<String, EtcdOption> options = new LinkedHashMap<>();
+        table.lines()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> line.split(" \\| ", COLUMNS))
+                .forEach(row ->
+                        options.put(
+                                row[0],
+                                new EtcdOption(
+                                        row[0],
+                                        ValueKind.valueOf(row[1].toUpperCase(Locale.ROOT)),
+                                        row[2].strip(),
+                                        Effect.valueOf(row[3].toUpperCase(Locale.ROOT)),
+                                        row[4])));
+        return options;
+    }
+}

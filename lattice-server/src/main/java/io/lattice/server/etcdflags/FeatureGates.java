@@ -1,0 +1,49 @@
+package io.lattice.server.etcdflags;
+
+import java.util.List;
+import java.util.Set;
+
+/// `--feature-gates`: etcd's experiments.
+///
+/// @param checksAtStart whether a node compares its data with that of the others before it serves
+record FeatureGates(boolean checksAtStart) {
+    private static final String CHECKS_AT_START = "InitialCorruptCheck";
+
+    private static final Set<String> KNOWN =
+            Set.of(
+                    "AllAlpha",
+                    "AllBeta",
+                    "CompactHashCheck",
+                    "FastLeaseKeepAlive",
+                    CHECKS_AT_START,
+                    "LeaseCheckpoint",
+                    "LeaseCheckpointPersist",
+                    "PriorityRequest",
+                    "SetMemberLocalAddr",
+                    "StopGRPCServiceOnDefrag",
+                    "TxnModeWriteWithSharedBuffer");
+
+    /// Reads `NAME=true`, one for each gate.
+    static FeatureGates parse(List<String> gates) throws OptionException {
+        boolean checksAtStart = true;
+        for (String gate : gates) {
+            int equals = gate.indexOf('=');
+            String name = equals < 0 ? gate : gate.substring(0, equals);
+            String value = ValueKind.BOOLEAN.kept(gate.substring(equals + 1));
+            if (!KNOWN.contains(name)) {
+                throw OptionException.of(
+                        "--feature-gates: found %s; allowed %s"
+                                .formatted(name, KNOWN.stream().sorted().toList()));
+            }
+            if (equals < 0 || value == null) {
+                throw OptionException.of(
+                        "--feature-gates: found %s; allowed %s=true or %s=false"
+                                .formatted(gate, name, name));
+            }
+            if (name.equals(CHECKS_AT_START)) {
+                checksAtStart = value.equals("true");
+            }
+        }
+        return new FeatureGates(checksAtStart);
+    }
+}

@@ -1,0 +1,209 @@
+package io.lattice.server.etcdflags;
+
+import io.lattice.server.config.ConfigLoader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/// Translates the options about who the members are.
+final class MemberOptions {
+    private final GivenOptions options;
+    private final OptionSettings settings;
+    private final Path folder;
+    private final List<String> notices;
+
+    /// @param folder what etcd calls the data directory
+    /// @param notices takes what the log should say
+    MemberOptions(
+            GivenOptions options, OptionSettings settings, Path folder, List<String> notices) {
+        this.options = options;
+        this.settings = settings;
+        this.folder = folder;
+        this.notices = notices;
+    }
+
+    /// Finds out who the members are, which later starts have to know. Options that don't fit a member's data are left aside: etcd looks at
+    /// none once there are data.
+    InitialMembers translate() throws OptionException {
+        boolean discovers = options.has("discovery-srv");
+        if (discovers && options.has("initial-cluster")) {
+            throw OptionException.of(
+                    "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", \"discovery-endpoints\" or \"discovery-srv\"");
+        }
+        Optional<String> begunAs = InitialMembers.nameByData(folder);
+        InitialMembers kept = InitialMembers.kept(folder, begunAs.isPresent());
+        Map<String, MemberUrl> known =
+                options.isOn("force-new-cluster") ? Map.of() : kept.members();
+        String name = options.text("name");
+        Map<String, MemberUrl> listed = listed(name, known, kept.areRestored());
+        MemberUrl own = MemberUrl.list(options, "initial-advertise-peer-urls").getFirst();
+        Map<String, MemberUrl> members = new LinkedHashMap<>(listed);
+        if (listed.isEmpty() && counts(known, kept.areRestored())) {
+            members.putAll(known);
+            // The data of another member are refused by their name.
+            boolean named = options.has("name") || begunAs.filter(known::containsKey).isEmpty();
+            name = named && known.containsKey(name) ? name : begunAs.orElse(name);
+        } else if (discovers) {
+            SrvMembers found = SrvMembers.find(options);
+            members.putAll(found.members());
+            name = found.nameOf(own);
+        } else if (listed.isEmpty()) {
+            members.put(name, own);
+        }
+        if (begunAs.isPresent() && isRenamed(begunAs.get(), name, members, kept.members())) {
+            members = underNodeId(members, name, begunAs.get());
+            name = begunAs.get();
+        }
+        if (options.has("name") || (begunAs.isEmpty() && !discovers)) {
+            settings.set("cluster.member_name", options.text("name"), "name");
+        }
+        String token = token(kept);
+        settings.set("cluster.node_id", name, "name");
+        settings.set("cluster.name", clusterName(token), "initial-cluster-token");
+        // One that has served alone, or has restored data, joins nobody.
+        boolean alone =
+                members.size() == 1 && (!known.isEmpty() || options.isOn("force-new-cluster"));
+        settings.set(
+                "cluster.initial_state",
+                alone || kept.areRestored() ? "new" : options.text("initial-cluster-state"),
+                "initial-cluster-state");
+        peers(members, name, discovers ? "discovery-srv" : "initial-cluster");
+        if (begunAs.isEmpty()
+                && listed.containsKey(name)
+                && options.has("initial-advertise-peer-urls")) {
+            requireOwn(name);
+        }
+        return new InitialMembers(folder, members, token, kept.areRestored());
+    }
+
+    /// Returns whether `name` is a new label of the member whose data these are. It is not if the data are
+    /// those of another listed member.
+    ///
+    /// @param nodeId the id in the data
+    /// @param kept the members of the last start, by node id
+    private static boolean isRenamed(
+            String nodeId,
+            String name,
+            Map<String, MemberUrl> members,
+            Map<String, MemberUrl> kept) {
+        MemberUrl own = members.get(name);
+        MemberUrl before = kept.get(nodeId);
+        return own != null
+                && !name.equals(nodeId)
+                && (!members.containsKey(nodeId) || (before != null && before.isSamePlace(own)));
+    }
+
+    /// Lists this member under its node id. Another member that has taken that name makes way.
+    private static Map<String, MemberUrl> underNodeId(
+            Map<String, MemberUrl> members, String name, String nodeId) {
+        Map<String, MemberUrl> renamed = new LinkedHashMap<>();
+        members.forEach((listed, url) ->
+                renamed.put(
+                        listed.equals(name) ? nodeId : listed.equals(nodeId) ? name : listed, url));
+        return renamed;
+    }
+
+    /// Whether a member goes by those that are known if no others are listed. One alone may have moved, and says where it is.
+    private boolean counts(Map<String, MemberUrl> known, boolean restored) {
+        boolean isAsked =
+                restored
+                        || options.has("discovery-srv")
+                        || !options.has("initial-advertise-peer-urls");
+        return known.size() > 1 || (!known.isEmpty() && isAsked);
+    }
+
+    private void peers(Map<String, MemberUrl> members, String name, String option) {
+        MemberUrl own = members.get(name);
+        if (members.size() == 1 && own != null && own.address().isWildcard()) {
+            notices.add(
+                    "--initial-advertise-peer-urls: nobody can call %s, so members that join later are told another address"
+                            .formatted(own));
+            return;
+        }
+        settings.setAll(
+                "cluster.peers",
+                members.entrySet().stream()
+                        .map(member -> member.getKey() + "=" + member.getValue()),
+                option);
+    }
+
+    /// As in etcd, the two options have to agree, whichever names of the host they use.
+    private void requireOwn(String name) throws OptionException {
+        List<MemberUrl> own = MemberUrl.list(options, "initial-advertise-peer-urls");
+        for (String member : options.list("initial-cluster")) {
+            if (member.startsWith(name + "=")) {
+                MemberUrl url =
+                        MemberUrl.parse("initial-cluster", member.substring(name.length() + 1));
+                if (own.stream().anyMatch(url::isSamePlace)) {
+                    return;
+                }
+            }
+        }
+        throw OptionException.of(
+                "--initial-advertise-peer-urls: found %s; allowed what --initial-cluster has for %s: %s"
+                        .formatted(
+                                options.text("initial-advertise-peer-urls"),
+                                name,
+                                options.text("initial-cluster")));
+    }
+
+    /// Those of the option, unless the data know better.
+    private Map<String, MemberUrl> listed(
+            String name, Map<String, MemberUrl> known, boolean restored) throws OptionException {
+        Map<String, MemberUrl> listed = listed();
+        if (restored && !known.isEmpty() && !known.containsKey(name)) {
+            throw OptionException.of(
+                    "--name: found %s; allowed one of those that the data were restored for: %s"
+                            .formatted(name, String.join(", ", known.keySet())));
+        }
+        boolean fits = !restored && listed.containsKey(name);
+        if (listed.isEmpty() || known.isEmpty() || listed.equals(known) || fits) {
+            return listed;
+        }
+        notices.add(
+                "--initial-cluster isn't used: this member has data of a cluster of %s"
+                        .formatted(String.join(", ", known.keySet())));
+        return Map.of();
+    }
+
+    private Map<String, MemberUrl> listed() throws OptionException {
+        Map<String, MemberUrl> members = new LinkedHashMap<>();
+        for (String member : options.list("initial-cluster")) {
+            int equals = member.indexOf('=');
+            if (equals <= 0) {
+                throw OptionException.of(
+                        "--initial-cluster: found %s; allowed NAME=URL".formatted(member));
+            }
+            MemberUrl url = MemberUrl.parse("initial-cluster", member.substring(equals + 1));
+            if (members.putIfAbsent(member.substring(0, equals), url) != null) {
+                notices.add("--initial-cluster: %s isn't used, one URL will do".formatted(member));
+            }
+        }
+        return members;
+    }
+
+    /// That of the data, if it is known.
+    private String token(InitialMembers kept) {
+        String given = options.text("initial-cluster-token");
+        if (kept.token().isEmpty() || clusterName(kept.token()).equals(clusterName(given))) {
+            return given;
+        }
+        if (options.has("initial-cluster-token")) {
+            notices.add(
+                    "--initial-cluster-token: %s isn't used, this member's data are of the cluster %s"
+                            .formatted(given, kept.token()));
+        }
+        return kept.token();
+    }
+
+    /// The token, or, as it may have any letters, a name that only this token has.
+    static String clusterName(String token) {
+        return ConfigLoader.allows("cluster.name", token)
+                ? token
+                : "token-" + UUID.nameUUIDFromBytes(token.getBytes(StandardCharsets.UTF_8));
+    }
+}

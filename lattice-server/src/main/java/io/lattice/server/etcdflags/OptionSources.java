@@ -1,0 +1,104 @@
+package io.lattice.server.etcdflags;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Reads options from the command line, as Go's package `flag` does, and from the environment.
+final class OptionSources {
+    private static final String PREFIX = "ETCD_";
+
+    private OptionSources() {}
+
+    /// Reads a command line.
+    ///
+    /// @return whether help is wanted, instead of anything else
+    static boolean readArguments(List<String> arguments, GivenOptions options)
+            throws OptionException {
+        List<String> left = new ArrayList<>(arguments);
+        while (!left.isEmpty()) {
+            String argument = left.removeFirst();
+            if (!argument.startsWith("-") || argument.equals("-")) {
+                throw OptionException.of("found %s; allowed options only".formatted(argument));
+            }
+            if (argument.equals("--")) {
+                readArgumentsOnly(left);
+                return false;
+            }
+            String text = argument.substring(argument.startsWith("--") ? 2 : 1);
+            int equals = text.indexOf('=');
+            String name = equals < 0 ? text : text.substring(0, equals);
+            if (name.isEmpty() || name.startsWith("-")) {
+                throw OptionException.ofUsage("bad flag syntax: " + argument);
+            }
+            EtcdOption option = EtcdOptions.byName().get(name);
+            if (option == null && (name.equals("h") || name.equals("help"))) {
+                return true;
+            }
+            if (option == null) {
+                throw OptionException.ofUsage("flag provided but not defined: -" + name);
+            }
+            String value;
+            if (equals >= 0) {
+                value = text.substring(equals + 1);
+            } else if (option.kind().standsAlone()) {
+                value = "true";
+            } else if (left.isEmpty()) {
+                throw OptionException.ofUsage("flag needs an argument: -" + name);
+            } else {
+                value = left.removeFirst();
+            }
+            options.give(option, value, "flag -" + name);
+        }
+        return false;
+    }
+
+    private static void readArgumentsOnly(List<String> arguments) throws OptionException {
+        if (!arguments.isEmpty()) {
+            throw OptionException.of(
+                    "found %s; allowed options only".formatted(arguments.getFirst()));
+        }
+    }
+
+    /// Reads `ETCD_NAME` and its like, for options that the command line doesn't have.
+    ///
+    /// @return what the log should say about it
+    /// @throws OptionException if an option stands in both
+    static List<String> readEnvironment(Map<String, String> environment, GivenOptions options)
+            throws OptionException {
+        Map<String, String> left = new TreeMap<>(environment);
+        left.keySet().removeIf(variable -> !variable.startsWith(PREFIX));
+        List<String> notices = new ArrayList<>();
+        // Images say by it which version they hold.
+        String version = left.remove(variable("version"));
+        if (version != null && !version.isEmpty()) {
+            notices.add("%s=%s sets no option: ignored".formatted(variable("version"), version));
+        }
+        for (EtcdOption option : EtcdOptions.byName().values()) {
+            String variable = variable(option.name());
+            String value = left.remove(variable);
+            if (value == null) {
+                continue;
+            }
+            if (options.names().contains(option.name())) {
+                throw OptionException.of(
+                        "found both %s and --%s; allowed one of them"
+                                .formatted(variable, option.name()));
+            }
+            if (!value.isEmpty()) {
+                options.give(option, value, variable);
+            }
+        }
+        left.keySet()
+                .forEach(variable ->
+                        notices.add("unrecognized environment variable " + variable + ": ignored"));
+        return notices;
+    }
+
+    /// The variable that sets an option.
+    static String variable(String name) {
+        return PREFIX + name.replace('-', '_').toUpperCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,85 @@
+package io.lattice.server.etcdflags;
+
+import io.lattice.gateway.wire.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import javax.naming.NamingException;
+
+/// The members that `--discovery-srv` finds. Each is called after its host: with etcd a member knows only its own name at first, but
+/// nodes of Lattice know each other by name.
+///
+/// @param members by name
+record SrvMembers(Map<String, MemberUrl> members) {
+    /// Finds them.
+    ///
+    /// @throws OptionException if there are none
+    static SrvMembers find(GivenOptions options) throws OptionException {
+        return new SrvMembers(named(asked(options)));
+    }
+
+    /// As with etcd, one service that DNS doesn't answer for is no error if the other one has members.
+    private static List<MemberUrl> asked(GivenOptions options) throws OptionException {
+        String suffix =
+                options.has("discovery-srv-name") ? "-" + options.text("discovery-srv-name") : "";
+        List<MemberUrl> urls = new ArrayList<>();
+        List<String> tried = new ArrayList<>();
+        for (boolean secured : new boolean[] {true, false}) {
+            String name =
+                    "_etcd-server%s%s._tcp.%s"
+                            .formatted(
+                                    secured ? "-ssl" : "", suffix, options.text("discovery-srv"));
+            try {
+                SrvRecords.of(name).forEach(place -> urls.add(new MemberUrl(secured, place)));
+                tried.add("no SRV records for " + name);
+            } catch (NamingException e) {
+                tried.add("that DNS doesn't answer for %s (%s)".formatted(name, e.getMessage()));
+            }
+        }
+        if (urls.isEmpty()) {
+            throw OptionException.of(
+                    "--discovery-srv: found %s; allowed one record for each member"
+                            .formatted(String.join(", ", tried)));
+        }
+        return urls;
+    }
+
+    /// By the first part of their hosts' names if that tells them apart, else by the whole, else with the port.
+    private static Map<String, MemberUrl> named(List<MemberUrl> urls) throws OptionException {
+        List<MemberUrl> sorted =
+                urls.stream().sorted(Comparator.comparing(MemberUrl::toString)).toList();
+        for (Function<HostPort, String> name :
+                List.<Function<HostPort, String>>of(
+                        place -> place.host().replaceFirst("\\..*", ""),
+                        HostPort::host,
+                        place -> place.host() + "-" + place.port())) {
+            Map<String, MemberUrl> members = new LinkedHashMap<>();
+            sorted.forEach(url -> members.put(name.apply(url.address()), url));
+            if (members.size() == urls.size()) {
+                return members;
+            }
+        }
+        throw OptionException.of(
+                "--discovery-srv: found %s; allowed each member once, with http or https"
+                        .formatted(sorted));
+    }
+
+    /// What the member is called that others reach by a URL.
+    ///
+    /// @throws OptionException if there is none
+    String nameOf(MemberUrl url) throws OptionException {
+        return members.entrySet().stream()
+                .filter(member ->
+                        member.getValue().secured() == url.secured()
+                                && member.getValue().isSamePlace(url))
+                .findFirst()
+                .map(Map.Entry::getKey)
+                .orElseThrow(() ->
+                        OptionException.of(
+                                "--initial-advertise-peer-urls: found %s; allowed one of those that the SRV records name: %s"
+                                        .formatted(url, members.values())));
+    }
+}

@@ -1,0 +1,27 @@
+package io.lattice.server.migrate;
+
+import io.grpc.Status;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster has refused a request, or none of its endpoints has answered for long.
+final class EtcdException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Status status;
+
+    EtcdException(String message, Status status, @Nullable Throwable cause) {
+        super(message, cause);
+        this.status = status;
+    }
+
+    /// Whether what was asked for has been compacted.
+    boolean isCompacted() {
+        return status.getCode() == Status.Code.OUT_OF_RANGE
+                && String.valueOf(status.getDescription()).contains("has been compacted");
+    }
+
+    boolean hasCode(Status.Code code) {
+        return status.getCode() == code;
+    }
+}

@@ -1,0 +1,370 @@
+package io.lattice.server.node;
+
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.gateway.admission.Pools;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.auth.Authentication;
+import io.lattice.gateway.auth.Passwords;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
+import io.lattice.gateway.admission.Limit;
+import io.lattice.gateway.corruption.CorruptionCheck;
+import io.lattice.gateway.kv.KvService;
+import io.lattice.gateway.kv.PacedReads;
+import io.lattice.gateway.lease.LeaseService;
+import io.lattice.gateway.lease.LeaseTicker;
+import io.lattice.gateway.lock.ElectionService;
+import io.lattice.gateway.lock.LockService;
+import io.lattice.gateway.lock.WaitingCalls;
+import io.lattice.gateway.maintenance.AutoCompactor;
+import io.lattice.gateway.maintenance.ClusterService;
+import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.gateway.maintenance.SpaceGate;
+import io.lattice.gateway.maintenance.SpaceKeeper;
+import io.lattice.gateway.maintenance.SpaceReclaimer;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupMember;
+import io.lattice.gateway.rpc.ClientApiVersion;
+import io.lattice.gateway.rpc.CorruptMember;
+import io.lattice.gateway.rpc.Headers;
+import io.lattice.gateway.rpc.LearnerCalls;
+import io.lattice.gateway.rpc.LinearizableGate;
+import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.gateway.rpc.RequireLeader;
+import io.lattice.gateway.rpc.TenantRouter;
+import io.lattice.gateway.rpc.WritePacer;
+import io.lattice.gateway.watch.WatchContext;
+import io.lattice.gateway.watch.WatchService;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A Raft group on this node: its member, what it does by itself, and etcd's services for the tenants that it holds. To them
+/// it is a whole etcd. Started and stopped once.
+final class HostedGroup {
+    /// etcd refuses larger messages than this beyond its request limit.
+    static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
+
+    private static final int WATCHERS_PER_STREAM_MAX = 100_000;
+
+    /// How often idle streams are checked for clients that have lost access.
+    static final long ACCESS_POLL_MS = 500;
+
+    private final Placement placement;
+    private final GroupMember member;
+    private final GroupHandle raft;
+    private final boolean standalone;
+    private final GroupReadiness readiness;
+    private final CompletableFuture<Void> ready;
+    private final LinearizableGate gate;
+    private final MemberPublisher publisher;
+    private final LevelRaiser levels;
+    private final LeaseTicker leaseTicker;
+    private final SpaceKeeper spaceKeeper;
+    private final AutoCompactor autoCompactor;
+    private final CorruptionCheck corruptionCheck;
+    private final CorruptMember corruptMember;
+    private final LeaseService leases;
+    private final WaitingCalls waiting;
+    private final WatchService watches;
+    private final RequireLeader requireLeader;
+    private final Authentication authentication;
+    private final Future<?> accessPolls;
+    private final TenantPools tenantPools;
+    private final List<ServerServiceDefinition> services;
+    private final TenantRouter.Services methods;
+
+    /// What all groups of a node share.
+    ///
+    /// @param fairScans runs reads that may take long
+    /// @param reads those whose clients take their time
+    /// @param watchHistory reads the history for watchers that are behind
+    /// @param fairHistory shares those threads among the tenants
+    /// @param passwords hashes them
+    /// @param looks for what groups do by themselves, now and then
+    /// @param fatal ends the process
+    record Node(
+            LatticeConfig config,
+            ManifestSource manifests,
+            LiveTenants tenants,
+            TenantPools pools,
+            FairExecutor fairScans,
+            PacedReads reads,
+            ScheduledExecutorService watchHistory,
+            FairExecutor fairHistory,
+            Passwords passwords,
+            ScheduledExecutorService looks,
+            BiConsumer<String, Throwable> fatal) {
+        RequestLimits limits(String group) {
+            return new RequestLimits(
+                    config.limits().requestBytes(),
+                    config.limits().txnOps(),
+                    config.limits().requestTimeout(),
+                    config.limits().txnWork(),
+                    config.limits().txnWorkPerSecond(),
+                    () -> tenants.get().isShared(group));
+        }
+    }
+
+    HostedGroup(Node node, Placement placement, GroupMember member) {
+        this.placement = placement;
+        this.member = member;
+        this.raft = member.node();
+        LatticeConfig config = node.config();
+        this.standalone = config.controlPlane().mode() == ControlPlaneMode.STANDALONE;
+        String name = placement.group();
+        RequestLimits limits = node.limits(name);
+        this.tenantPools = node.pools();
+        Pools pools = tenantPools.pools();
+        tenantPools.add(name, raft);
+        Headers headers =
+                new Headers(
+                        RaftMapping.clusterId(config, placement, member),
+                        raft.view().raftId(),
+                        raft.view()::term);
+        raft.answerWith(headers);
+        this.readiness =
+                new GroupReadiness(name, raft, config.raft().electionTimeoutMax(), node.looks());
+        this.gate = new LinearizableGate(node.manifests(), raft.readIndex(), limits.timeout());
+        this.publisher = new MemberPublisher(raft, headers, config, placement, node.looks());
+        this.levels = new LevelRaiser(name, raft, node.looks());
+        this.leaseTicker =
+                new LeaseTicker(
+                        raft,
+                        node.looks(),
+                        e -> node.fatal().accept("the ticker of the leases failed", e));
+
+        this.spaceKeeper =
+                new SpaceKeeper(
+                        raft,
+                        new SpaceReclaimer(raft),
+                        () -> node.tenants().get().of(name),
+                        headers::memberId,
+                        node.looks(),
+                        e -> node.fatal().accept("the measuring of what tenants store failed", e));
+        this.autoCompactor =
+                new AutoCompactor(
+                        raft,
+                        () -> node.tenants().get().of(name),
+                        System::nanoTime,
+                        node.looks(),
+                        e -> node.fatal().accept("the automatic compaction failed", e));
+        this.corruptionCheck =
+                new CorruptionCheck(
+                        name,
+                        raft,
+                        () -> node.tenants().get().of(name),
+                        node.fairScans(),
+                        RaftMapping.corruptionCheck(config),
+                        e -> node.fatal().accept("the comparison of the members failed", e));
+        this.corruptMember = new CorruptMember(raft, headers);
+        corruptMember.start(node.looks());
+        this.ready =
+                readiness
+                        .ready()
+                        .thenCompose(_ -> publisher.identify())
+                        .thenCompose(_ -> corruptionCheck.sound());
+        WritePacer writes = new WritePacer(raft, limits, node.fairScans());
+        this.leases =
+                new LeaseService(
+                        raft,
+                        headers,
+                        limits,
+                        writes,
+                        node.fairScans(),
+                        gate,
+                        node.reads().memory().bytesMax(),
+                        pools);
+        KvService keys =
+                new KvService(raft, headers, limits, writes, node.fairScans(), node.reads(), gate);
+        this.waiting = new WaitingCalls(raft, headers, keys, leases, pools.of(Limit.WAITERS));
+        this.watches =
+                new WatchService(
+                        raft,
+                        headers,
+                        gate,
+                        keyspace -> watchLimits(node, keyspace),
+                        node.fairHistory(),
+                        node.reads().memory(),
+                        pools.of(Limit.WATCHERS));
+        this.requireLeader = new RequireLeader(this::hasLeader);
+        requireLeader.start(node.watchHistory(), config.raft().electionTimeoutMax());
+        this.authentication =
+                new Authentication(
+                        raft, headers, gate, limits, writes, new Authentication.Settings(config.auth().tokenTtl(), config.auth().certificateUsers(), config.auth().jwt(), config.tenants().defaultTenant()), node.passwords(), pools);
+        this.accessPolls =
+                node.looks()
+                        .scheduleWithFixedDelay(
+                                authentication::endDenied,
+                                ACCESS_POLL_MS,
+                                ACCESS_POLL_MS,
+                                TimeUnit.MILLISECONDS);
+        List<ServerServiceDefinition> aboutData =
+                List.of(
+                        keys.bindService(),
+                        leases.bindService(),
+                        watches.bindService(),
+                        new LockService(waiting).bindService(),
+                        new ElectionService(waiting).bindService());
+        List<ServerServiceDefinition> aboutCluster =
+                List.of(
+                        new MaintenanceService(
+                                        raft,
+                                        headers,
+                                        spaceKeeper,
+                                        node.fairScans(),
+                                        gate,
+                                        node.reads().memory(),
+                                        pools.of(Limit.SNAPSHOTS))
+                                .bindService(),
+                        new ClusterService(
+                                        raft,
+                                        headers,
+                                        gate,
+                                        standalone,
+                                        config.admin().strictReconfigCheck(),
+                                        limits.timeout(),
+                                        node.looks())
+                                .bindService(),
+                        authentication.service().bindService());
+        this.services =
+                Stream.concat(
+                                aboutData.stream()
+                                        .map(service ->
+                                                ServerInterceptors.intercept(
+                                                        service,
+                                                        new SpaceGate(spaceKeeper),
+                                                        corruptMember)),
+                                aboutCluster.stream())
+                        .toList();
+        this.methods =
+                TenantRouter.Services.of(
+                        services.stream()
+                                .map(service ->
+                                        ServerInterceptors.intercept(
+                                                service,
+                                                authentication.gate(),
+                                                requireLeader,
+                                                new ClientApiVersion(),
+                                                new LearnerCalls(this::learns)))
+                                .toList());
+    }
+
+    private static WatchContext.Limits watchLimits(Node node, int keyspace) {
+        LatticeConfig config = node.config();
+        return new WatchContext.Limits(
+                config.limits().requestBytes() + MESSAGE_OVERHEAD_BYTES,
+                WATCHERS_PER_STREAM_MAX,
+                config.limits().watchProgressInterval(),
+                () -> watchIdleTimeout(config, node.tenants().get().ofKeyspace(keyspace)));
+    }
+
+    private static Duration watchIdleTimeout(LatticeConfig config, @Nullable Tenant tenant) {
+        return tenant == null
+                ? config.tenants().watchIdleTimeout()
+                : tenant.service().watchIdleTimeout();
+    }
+
+    /// Begins what the group does by itself, and to find out when it can be served.
+    void start() {
+        readiness.start();
+        publisher.start();
+        levels.start();
+        leaseTicker.start();
+        spaceKeeper.start();
+        autoCompactor.start();
+        var _ = readiness.ready().thenRun(corruptionCheck::start);
+    }
+
+    /// Completes when the group can be served.
+    CompletableFuture<Void> ready() {
+        return ready;
+    }
+
+    /// Whether the group can be served: from then on for good, whatever becomes of its leader.
+    boolean isReady() {
+        return ready.isDone();
+    }
+
+    /// Whether this node is what etcd calls a learner. A control plane's listeners serve all that followers do.
+    boolean learns() {
+        return standalone && raft.view().isListener();
+    }
+
+    /// Whether this member answers no reads of a keyspace, since its data is wrong.
+    boolean isCorrupt(int keyspace) {
+        return corruptMember.isCorrupt(keyspace);
+    }
+
+    String name() {
+        return placement.group();
+    }
+
+    GroupMember member() {
+        return member;
+    }
+
+    GroupHandle raft() {
+        return raft;
+    }
+
+    LinearizableGate gate() {
+        return gate;
+    }
+
+    /// Whether this node knows who leads the group.
+    boolean hasLeader() {
+        return raft.view().leader() != null;
+    }
+
+    int watchStreams() {
+        return watches.activeStreams();
+    }
+
+    /// What its services look like.
+    List<ServerServiceDefinition> services() {
+        return services;
+    }
+
+    /// How its calls are served.
+    TenantRouter.Services methods() {
+        return methods;
+    }
+
+    /// Ends the watch streams.
+    void stopWatches() {
+        publisher.stop();
+        levels.stop();
+        watches.stop();
+    }
+
+    /// Ends what would otherwise wait, when there are no new calls any more.
+    void stopWaiting() {
+        leases.stop();
+        waiting.stop();
+    }
+
+    /// Ends what the group does by itself. Not earlier than its calls are done: leases go on while they are drained.
+    void stop() {
+        readiness.close();
+        requireLeader.stop();
+        accessPolls.cancel(false);
+        authentication.stop();
+        tenantPools.remove(name(), raft);
+        leaseTicker.close();
+        spaceKeeper.close();
+        autoCompactor.close();
+        corruptMember.stop();
+        corruptionCheck.close();
+    }
+}

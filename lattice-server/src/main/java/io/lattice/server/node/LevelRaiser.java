@@ -1,0 +1,107 @@
+package io.lattice.server.node;
+
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.command.PublishMember;
+import io.lattice.proto.command.RaiseLevel;
+import io.lattice.statemachine.keyspace.FeatureLevel;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.txn.Outcome;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Ends an upgrade: once all members of a group run a version with a higher feature level, the leader has the group agree on it. From
+/// then on an older version can't come back. Looks now and then, until the group has this version's level.
+final class LevelRaiser {
+    private static final Logger LOG = LoggerFactory.getLogger(LevelRaiser.class);
+    private static final long LOOK_MS = 1_000;
+
+    private final String group;
+    private final GroupHandle node;
+    private final ScheduledExecutorService looks;
+    private volatile boolean stopping;
+
+    /// What the last look found. Each look comes after the one before.
+    private int agreed = Integer.MAX_VALUE;
+
+    /// @param looks shared by all groups
+    LevelRaiser(String group, GroupHandle node, ScheduledExecutorService looks) {
+        this.group = group;
+        this.node = node;
+        this.looks = looks;
+    }
+
+    void start() {
+        looks.execute(this::look);
+    }
+
+    void stop() {
+        stopping = true;
+    }
+
+    private void look() {
+        if (stopping) {
+            return;
+        }
+        try (ReadView view = node.store().view()) {
+            int level = view.featureLevel();
+            if (level > agreed) {
+                LOG.info("group {} is upgraded: all members have feature level {}", group, level);
+            }
+            agreed = level;
+            if (level == FeatureLevel.own()) {
+                return;
+            }
+            int common = commonLevel(view.members());
+            if (common > level && node.view().isReadyLeader()) {
+                raiseTo(common);
+            }
+        } catch (RuntimeException e) {
+            // The group may close meanwhile, or its store be replaced.
+            LOG.debug("group {} could not be looked at", group, e);
+        }
+        try {
+            var _ = looks.schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the node stops", e);
+        }
+    }
+
+    /// The lowest of all that Raft counts as members, also of those that haven't told yet.
+    private int commonLevel(Map<String, PublishMember> published) {
+        return node.members().stream()
+                .mapToInt(member -> {
+                    PublishMember details = published.get(member.nodeId());
+                    return details != null && details.getRaftId().equals(member.raftId())
+                            ? details.getLevel()
+                            : 0;
+                })
+                .min()
+                .orElse(0);
+    }
+
+    private void raiseTo(int level) {
+        node.proposer()
+                .propose(
+                        Command.newBuilder()
+                                .setRaiseLevel(RaiseLevel.newBuilder().setLevel(level))
+                                .build(),
+                        new Proposer.Completion() {
+                            @Override
+                            public void done(Outcome outcome) {
+                                LOG.debug("raised to level {}", level);
+                            }
+
+                            @Override
+                            public void failed(ProposalFailure failure) {
+                                LOG.debug("not raised yet: {}", failure);
+                            }
+                        });
+    }
+}

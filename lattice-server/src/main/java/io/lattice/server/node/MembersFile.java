@@ -1,0 +1,89 @@
+package io.lattice.server.node;
+
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.raft.files.TextFiles;
+import io.lattice.statemachine.storage.FileTrees;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeSet;
+
+/// A file `MEMBERS` in the data directory: whom this node last knew as the cluster's members, so that it finds them when it starts. Who
+/// they are is in the state, which can be read only later. Not thread-safe.
+record MembersFile(Path directory) {
+    private static final String NAME = "MEMBERS";
+
+    // These keys cannot be the id of a node, since they contain a space.
+    private static final String INDEX = "log index";
+
+    private static final String LEAVING = "this node is leaving";
+
+    private static final String VOTER = "voter ";
+    private static final String LISTENER = "listener ";
+
+    /// What the file says.
+    ///
+    /// @param index of the last log entry that counts in it; states before that are older
+    /// @param leaving whether this node is not among the members, but may still have a vote in Raft
+    record Known(Manifest.Group members, long index, boolean leaving) {}
+
+    /// What was last written; empty if the members were never changed.
+    Optional<Known> read() throws IOException {
+        Path file = directory.resolve(NAME);
+        if (!Files.exists(file)) {
+            return Optional.empty();
+        }
+        Properties stored = TextFiles.properties(file);
+        long index = index(file, stored);
+        boolean leaving = stored.remove(LEAVING) != null;
+        List<Manifest.Replica> voters = new ArrayList<>();
+        List<Manifest.Replica> listeners = new ArrayList<>();
+        for (String node : new TreeSet<>(stored.stringPropertyNames())) {
+            String place = stored.getProperty(node);
+            if (place.startsWith(VOTER)) {
+                voters.add(new Manifest.Replica(node, place.substring(VOTER.length())));
+            } else if (place.startsWith(LISTENER)) {
+                listeners.add(new Manifest.Replica(node, place.substring(LISTENER.length())));
+            } else {
+                throw new IOException(
+                        "%s: found %s=%s; allowed %sHOST:PORT or %sHOST:PORT (without the file, cluster.peers counts)"
+                                .formatted(file, node, place, VOTER, LISTENER));
+            }
+        }
+        return voters.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Known(new Manifest.Group(voters, listeners), index, leaving));
+    }
+
+    /// Takes the index out of the file's content.
+    private static long index(Path file, Properties stored) throws IOException {
+        Object index = stored.remove(INDEX);
+        try {
+            return index == null ? 0 : Long.parseLong(index.toString());
+        } catch (NumberFormatException e) {
+            throw new IOException(
+                    "%s: found %s=%s; allowed a number".formatted(file, INDEX, index), e);
+        }
+    }
+
+    /// Replaces it.
+    void write(Known known) throws IOException {
+        Manifest.Group members = known.members();
+        Properties content = new Properties();
+        content.setProperty(INDEX, Long.toString(known.index()));
+        if (known.leaving()) {
+            content.setProperty(LEAVING, "true");
+        }
+        members.voters().forEach(it -> content.setProperty(it.nodeId(), VOTER + it.raftAddress()));
+        members.listeners()
+                .forEach(it -> content.setProperty(it.nodeId(), LISTENER + it.raftAddress()));
+        StringWriter text = new StringWriter();
+        content.store(text, "Lattice: the members as this node last knew them. Do not edit.");
+        FileTrees.replace(directory.resolve(NAME), text.toString());
+    }
+}

@@ -1,0 +1,204 @@
+package io.lattice.server.node;
+
+import io.grpc.netty.GrpcSslContexts;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.wire.HostPort;
+import io.lattice.server.config.InitialState;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.gateway.corruption.CorruptionCheck;
+import io.lattice.raft.GroupMember;
+import io.lattice.raft.RaftSettings;
+import io.lattice.raft.member.GroupSettings;
+import io.lattice.raft.member.NodeSettings;
+import io.lattice.raft.peer.PeerSchemes;
+import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.ratis.RatisSettings;
+import io.lattice.raft.write.Durability;
+import io.lattice.raft.write.WriteSettings;
+import io.lattice.gateway.rpc.Headers;
+import io.lattice.gateway.security.NodeTls;
+import io.lattice.gateway.security.PortTls;
+import io.lattice.gateway.security.SignatureSchemes;
+import io.lattice.gateway.security.SwappableTls;
+import io.lattice.gateway.security.TlsFiles;
+import io.lattice.gateway.security.TlsMaterial;
+import io.lattice.gateway.security.TlsReloader;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The configuration in the Raft edge's terms.
+final class RaftMapping {
+    /// Commands wait in memory: bounded by bytes too, since one may have the size of the request limit.
+    private static final long QUEUE_BYTES_MAX =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 8, 8L << 20, 64L << 20);
+
+    private RaftMapping() {}
+
+    /// A group as its members are to have it.
+    static GroupSettings group(LatticeConfig config, Placement placement) {
+        return group(config, placement.group(), placement.members());
+    }
+
+    /// A group of a manifest, in which this node may have no place.
+    static GroupSettings group(LatticeConfig config, String name, Manifest.Group group) {
+        boolean standalone =
+                config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
+        return new GroupSettings(
+                name,
+                Placement.groupId(config.cluster().name(), name),
+                addresses(group.voters()),
+                addresses(group.listeners()),
+                standalone,
+                standalone && config.cluster().initialState() == InitialState.EXISTING,
+                durability(config, group));
+    }
+
+    /// What the manifest gives wins, so that it is the same on all nodes.
+    private static Durability durability(LatticeConfig config, Manifest.Group group) {
+        Manifest.Durability given = group.durability();
+        return given != null
+                ? switch (given) {
+                    case QUORUM -> Durability.QUORUM;
+                    case SYNC -> Durability.SYNC;
+                    case ASYNC -> Durability.ASYNC;
+                }
+                : switch (config.durability().mode()) {
+                    case QUORUM -> Durability.QUORUM;
+                    case SYNC -> Durability.SYNC;
+                    case ASYNC -> Durability.ASYNC;
+                };
+    }
+
+    private static List<GroupSettings.PeerAddress> addresses(List<Manifest.Replica> replicas) {
+        return replicas.stream()
+                .map(replica -> {
+                    HostPort address = address(replica);
+                    return new GroupSettings.PeerAddress(
+                            replica.nodeId(), address.host(), address.port());
+                })
+                .toList();
+    }
+
+    /// The TLS between the nodes; null for plain text.
+    ///
+    /// @param certificates follows its files, once started
+    static @Nullable NodeTls tls(LatticeConfig.Cluster cluster, TlsReloader certificates)
+            throws IOException {
+        TlsFiles port = cluster.tls();
+        TlsFiles caller = cluster.callerTls();
+        if (port == null) {
+            return null;
+        }
+        return caller == null
+                ? certificates.follow("Raft port", port, NodeTls::new)
+                : new NodeTls(
+                        certificates.follow("Raft port", port, PortTls::forNodes),
+                        certificates.follow("calls to other nodes", caller, SwappableTls::new),
+                        TlsMaterial.load(caller).isForServers());
+    }
+
+    /// @param placements this node's places
+    /// @param tls of the Raft port; null for plain text
+    static RaftSettings settings(
+            LatticeConfig config, List<Placement> placements, @Nullable NodeTls tls)
+            throws IOException {
+        LatticeConfig.Cluster cluster = config.cluster();
+        LatticeConfig.Batching batching = config.batching();
+        return new RaftSettings(
+                new NodeSettings(
+                        cluster.nodeId(),
+                        cluster.name(),
+                        Placement.clusterId(cluster.name()),
+                        config.paths().dataDir(),
+                        config.paths().walDir(),
+                        NodeSettings.currentBoot()),
+                new RatisSettings(
+                        // With a control plane a group with others may come at any time.
+                        config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE
+                                && placements.stream().allMatch(Placement::alone),
+                        cluster.raftBind().isWildcard() ? "" : cluster.raftBind().host(),
+                        cluster.raftBind().port(),
+                        HostPort.toSocketAddresses(cluster.moreRaftBinds()),
+                        config.raft().electionTimeoutMin(),
+                        config.raft().electionTimeoutMax(),
+                        config.raft().segmentSizeBytes(),
+                        config.raft().logRetainedEntries(),
+                        RatisSettings.SYNC_PAUSE),
+                new WriteSettings(
+                        config.limits().requestTimeout(),
+                        batching.maxBatchCommands(),
+                        batching.maxBatchBytes(),
+                        batching.maxWait(),
+                        batching.queueCapacity(),
+                        QUEUE_BYTES_MAX),
+                peerTls(cluster, tls));
+    }
+
+    static @Nullable PeerTls peerTls(LatticeConfig.Cluster cluster, @Nullable NodeTls tls)
+            throws IOException {
+        return tls == null
+                ? null
+                : new PeerTls(
+                        outgoing(tls.connections()),
+                        tls.connections().keyManager(),
+                        tls.connections().trustManager(),
+                        tls.callsAsServer(),
+                        cluster.plainPort() ? null : tls.port()::context,
+                        schemes(cluster));
+    }
+
+    private static SslContext outgoing(SwappableTls tls) throws IOException {
+        SslContextBuilder builder =
+                SslContextBuilder.forClient()
+                        .keyManager(tls.keyManager())
+                        .trustManager(tls.trustManager());
+        return SignatureSchemes.acceptAll(
+                GrpcSslContexts.configure(builder, tls.provider()).build());
+    }
+
+    private static PeerSchemes schemes(LatticeConfig.Cluster cluster) {
+        PeerSchemes schemes =
+                cluster.dialsByUrl()
+                        ? PeerSchemes.byUrl(!cluster.plainPort())
+                        : PeerSchemes.alwaysTls();
+        schemes.learn(
+                urls(cluster.peers().stream()),
+                urls(
+                        cluster.peers().stream()
+                                .filter(peer -> peer.nodeId().equals(cluster.nodeId()))));
+        return schemes;
+    }
+
+    private static List<String> urls(Stream<LatticeConfig.Peer> peers) {
+        return peers.filter(peer -> !peer.scheme().isEmpty())
+                .map(peer -> peer.scheme() + "://" + peer.raftAddress())
+                .toList();
+    }
+
+    static CorruptionCheck.Settings corruptionCheck(LatticeConfig config) {
+        return new CorruptionCheck.Settings(
+                config.raft().corruptionCheckAtStart(), config.raft().corruptionCheckInterval());
+    }
+
+    private static HostPort address(Manifest.Replica replica) {
+        HostPort address = HostPort.parse(replica.raftAddress());
+        if (address == null) {
+            throw new IllegalArgumentException(
+                    "node %s: found Raft address %s; allowed host:port"
+                            .formatted(replica.nodeId(), replica.raftAddress()));
+        }
+        return address;
+    }
+
+    /// Returns the cluster id that the clients of a group see.
+    static long clusterId(LatticeConfig config, Placement placement, GroupMember member) {
+        return member.publicId() != 0
+                ? member.publicId()
+                : Headers.id(
+                        Placement.groupId(config.cluster().name(), placement.group()).toString());
+    }
+}

@@ -1,0 +1,40 @@
+package io.lattice.server.node;
+
+import io.lattice.gateway.wire.HostPort;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.observability.TelemetryPorts;
+import io.lattice.gateway.security.PortTls;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Which ports of its own a node's telemetry has.
+final class TelemetryMapping {
+    private TelemetryMapping() {}
+
+    /// @param tls the client port's
+    /// @throws IOException if a host can't be resolved
+    static TelemetryPorts ports(LatticeConfig.Telemetry config, @Nullable PortTls tls)
+            throws IOException {
+        List<InetSocketAddress> plain = new ArrayList<>();
+        List<SocketAddress> secured = new ArrayList<>();
+        HostPort bind = config.metricsBind();
+        if (bind != null) {
+            plain.add(bind.toSocketAddress());
+        }
+        for (URI url : config.metricsUrls()) {
+            InetSocketAddress address = Objects.requireNonNull(HostPort.of(url)).toSocketAddress();
+            if ("https".equals(url.getScheme())) {
+                secured.add(address);
+            } else {
+                plain.add(address);
+            }
+        }
+        return new TelemetryPorts(plain, secured, tls);
+    }
+}

@@ -1,0 +1,184 @@
+package io.lattice.server.observability;
+
+import io.lattice.raft.metrics.DurationHistogram;
+
+import io.lattice.server.observability.NodeSnapshot.Consensus;
+import io.lattice.server.observability.NodeSnapshot.Tenant;
+import io.prometheus.client.Collector;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// A node's own metrics, made at each scrape from one [NodeSnapshot] and the counters.
+final class NodeCollector extends Collector {
+    private final Supplier<NodeSnapshot> node;
+    private final Instruments instruments;
+    private final EtcdMetrics etcd;
+
+    NodeCollector(Supplier<NodeSnapshot> node, Instruments instruments) {
+        this.node = node;
+        this.instruments = instruments;
+        this.etcd = new EtcdMetrics(instruments);
+    }
+
+    @Override
+    public List<MetricFamilySamples> collect() {
+        NodeSnapshot snapshot = node.get();
+        MetricFamilies families = new MetricFamilies();
+        gate(families, snapshot);
+        consensus(families, snapshot);
+        groups(families, snapshot);
+        tenants(families, snapshot);
+        etcd.add(families, snapshot);
+        families.histogram(
+                "lattice_wal_fsync_duration_seconds",
+                "How long syncs of the Raft log took.",
+                DurationHistogram.sum(instruments.syncs().get()));
+        families.histogram(
+                "lattice_apply_duration_seconds",
+                "How long committed log entries took to be applied, each a batch of commands.",
+                DurationHistogram.sum(instruments.applies().get()));
+        instruments.calls().collect(families);
+        return families.toList();
+    }
+
+    private static void gate(MetricFamilies families, NodeSnapshot snapshot) {
+        families.gauge(
+                "lattice_lin_bound_can_linearize",
+                "1: linearizable reads are served here, as of a look in the last seconds.",
+                snapshot.consensus().canLinearize() ? 1 : 0);
+        families.gauge(
+                "lattice_cp_cache_state",
+                "How fresh the manifest is; 0: Fresh, 1: Cached, 2: Stale, 3: Expired.",
+                snapshot.controlPlane().state().value());
+        families.gauge(
+                "lattice_cp_cache_age_seconds",
+                "Since the control plane last confirmed the manifest; 0 in standalone mode.",
+                snapshot.controlPlane().ageSeconds());
+        families.gauge(
+                "lattice_cp_manifest_refused",
+                "1: the control plane has a manifest that this node doesn't take; the log says"
+                        + " why.",
+                snapshot.controlPlane().refusing() ? 1 : 0);
+        families.gauge(
+                "lattice_routing_epoch",
+                "The default tenant's routing epoch.",
+                snapshot.controlPlane().routingEpoch());
+        families.gauge(
+                "lattice_drain_state",
+                "0: serving, 1: draining, 2: stopped.",
+                snapshot.identity().drain().value());
+    }
+
+    private void consensus(MetricFamilies families, NodeSnapshot snapshot) {
+        Consensus raft = snapshot.consensus();
+        families.gauge(
+                "lattice_leader_elected",
+                "1: this node knows a leader.",
+                raft.leader() == null ? 0 : 1);
+        families.counter(
+                "lattice_leader_changes_total",
+                "Leaders seen after the first one.",
+                raft.leaderChanges());
+        families.counter(
+                "lattice_dirty_epoch_total",
+                "Calls refused since they named another routing epoch.",
+                instruments.dirtyEpochs().sum());
+        MetricFamilies.Family lag =
+                families.labelled(
+                        "lattice_replication_lag_entries",
+                        Type.GAUGE,
+                        "On the leader: log entries that a peer lacks.",
+                        "peer");
+        for (NodeSnapshot.Member member : raft.members()) {
+            Long entries = member.lagEntries();
+            if (entries != null) {
+                lag.add(entries, member.nodeId());
+            }
+        }
+    }
+
+    private static void groups(MetricFamilies families, NodeSnapshot snapshot) {
+        MetricFamilies.Family elected =
+                families.labelled(
+                        "lattice_group_leader_elected",
+                        Type.GAUGE,
+                        "1: this node knows the group's leader.",
+                        "group");
+        MetricFamilies.Family leading =
+                families.labelled(
+                        "lattice_group_leading",
+                        Type.GAUGE,
+                        "1: this node leads the group.",
+                        "group");
+        MetricFamilies.Family listening =
+                families.labelled(
+                        "lattice_group_listening",
+                        Type.GAUGE,
+                        "1: this node has the group's data without a vote.",
+                        "group");
+        MetricFamilies.Family applied =
+                families.labelled(
+                        "lattice_group_applied_index",
+                        Type.GAUGE,
+                        "Index of the group's last log entry that is applied here.",
+                        "group");
+        MetricFamilies.Family durability =
+                families.labelled(
+                        "lattice_group_durability",
+                        Type.GAUGE,
+                        "1: the group's writes are acknowledged in this mode.",
+                        "group",
+                        "mode");
+        for (NodeSnapshot.Group group : snapshot.groups()) {
+            durability.add(1, group.name(), group.durability());
+            Consensus raft = group.consensus();
+            elected.add(raft.leader() == null ? 0 : 1, group.name());
+            leading.add(raft.leading() ? 1 : 0, group.name());
+            listening.add(raft.listening() ? 1 : 0, group.name());
+            applied.add(raft.log().applied(), group.name());
+        }
+    }
+
+    private static void tenants(MetricFamilies families, NodeSnapshot snapshot) {
+        MetricFamilies.Family revision =
+                families.labelled(
+                        "lattice_kv_revision", Type.GAUGE, "A tenant's newest revision.", "tenant");
+        MetricFamilies.Family floor =
+                families.labelled(
+                        "lattice_kv_compaction_floor_revision",
+                        Type.GAUGE,
+                        "The revision up to which a tenant is compacted; 0: never.",
+                        "tenant");
+        MetricFamilies.Family keys =
+                families.labelled(
+                        "lattice_kv_key_count",
+                        Type.GAUGE,
+                        "A tenant's keys, counted every 15 s; beyond 100,000 an estimate.",
+                        "tenant");
+        MetricFamilies.Family throttled =
+                families.labelled(
+                        "lattice_quota_throttled_total",
+                        Type.COUNTER,
+                        "Calls refused since their tenant was over its quota.",
+                        "tenant");
+        MetricFamilies.Family alarms =
+                families.labelled(
+                        "lattice_alarms",
+                        Type.GAUGE,
+                        "Alarms that stand: for how many members, or 1 if it is for the tenant.",
+                        "tenant",
+                        "alarm");
+        for (Tenant tenant : snapshot.tenants()) {
+            tenant.alarms().forEach((alarm, count) -> alarms.add(count, tenant.name(), alarm));
+            revision.add(tenant.revision(), tenant.name());
+            floor.add(tenant.compactionFloor(), tenant.name());
+            keys.add(tenant.keys(), tenant.name());
+            throttled.add(tenant.throttled(), tenant.name());
+        }
+        families.gauge(
+                "lattice_watch_active_streams",
+                "Watch streams that are open.",
+                snapshot.watchStreams());
+        families.gauge("lattice_lease_active_leases", "Leases that exist.", snapshot.leases());
+    }
+}

@@ -1,0 +1,471 @@
+package io.lattice.server.etcdflags;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.gateway.wire.HostPort;
+import io.lattice.server.config.InitialState;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.gateway.security.DevCertificates;
+import io.lattice.gateway.security.TlsFiles;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class EtcdCommandLineTest {
+    private static final Map<String, String> NO_VARIABLES = Map.of();
+
+    @TempDir Path directory;
+
+    @Test
+    void withoutOptionsItListensWhereEtcdDoes() throws OptionException {
+        LatticeConfig config = start().config();
+
+        assertThat(config.grpc().binds()).containsExactly(new HostPort("localhost", 2379));
+        assertThat(config.grpc().insecure()).isTrue();
+        assertThat(config.cluster().nodeId()).isEqualTo("default");
+        assertThat(config.cluster().raftBind()).isEqualTo(new HostPort("localhost", 2380));
+        assertThat(config.cluster().peers()).hasSize(1);
+        assertThat(config.paths().dataDir()).isEqualTo(directory.resolve("default.etcd/data"));
+        assertThat(config.telemetry().metricsBind()).isNull();
+        assertThat(config.telemetry().logOutputs().targets()).containsExactly("stderr");
+    }
+
+    /// As in the manifests of kubeadm.
+    @Test
+    void aMemberOfKubernetesGetsAllItAsksFor() throws OptionException, IOException {
+        TlsFiles tls = certificates();
+
+        EtcdCommandLine.Start start =
+                start(
+                        "--advertise-client-urls=https://10.0.0.1:2379",
+                        "--cert-file=" + tls.chain(),
+                        "--client-cert-auth=true",
+                        "--data-dir=/var/lib/etcd-of-no-machine",
+                        "--feature-gates=InitialCorruptCheck=true",
+                        "--initial-advertise-peer-urls=https://10.0.0.1:2380",
+                        "--initial-cluster=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380",
+                        "--initial-cluster-state=existing",
+                        "--key-file=" + tls.key(),
+                        "--listen-client-urls=https://127.0.0.1:2379,https://10.0.0.1:2379",
+                        "--listen-metrics-urls=http://127.0.0.1:2381",
+                        "--listen-peer-urls=https://10.0.0.1:2380",
+                        "--name=m1",
+                        "--peer-cert-file=" + tls.chain(),
+                        "--peer-client-cert-auth=true",
+                        "--peer-key-file=" + tls.key(),
+                        "--peer-trusted-ca-file=" + tls.ca(),
+                        "--snapshot-count=10000",
+                        "--trusted-ca-file=" + tls.ca(),
+                        "--watch-progress-notify-interval=5s");
+
+        LatticeConfig config = start.config();
+        assertThat(config.grpc().binds())
+                .containsExactly(new HostPort("127.0.0.1", 2379), new HostPort("10.0.0.1", 2379));
+        assertThat(config.grpc().tls()).isEqualTo(tls);
+        assertThat(config.grpc().clientCertificates())
+                .isEqualTo(LatticeConfig.ClientCertificates.REQUIRED);
+        assertThat(config.cluster().tls()).isEqualTo(tls);
+        assertThat(config.cluster().peers())
+                .hasToString("[m1=https://10.0.0.1:2380, m2=https://10.0.0.2:2380]");
+        assertThat(config.cluster().initialState()).isEqualTo(InitialState.EXISTING);
+        assertThat(config.telemetry().metricsBind()).isNull();
+        assertThat(config.telemetry().metricsUrls())
+                .containsExactly(URI.create("http://127.0.0.1:2381"));
+        assertThat(config.limits().watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
+        assertThat(start.notices())
+                .containsExactly(
+                        "--peer-client-cert-auth has no effect here: always so, if peer URLs are https");
+    }
+
+    @Test
+    void withoutACaClientsAreNotAskedWhoTheyAre() throws OptionException, IOException {
+        TlsFiles tls = certificates();
+
+        LatticeConfig config =
+                start(
+                                "--listen-client-urls=https://127.0.0.1:2379",
+                                "--advertise-client-urls=https://127.0.0.1:2379",
+                                "--cert-file=" + tls.chain(),
+                                "--key-file=" + tls.key())
+                        .config();
+
+        assertThat(config.grpc().insecure()).isFalse();
+        assertThat(config.grpc().clientCertificates())
+                .isEqualTo(LatticeConfig.ClientCertificates.NONE);
+        assertThat(config.cluster().tls()).isNull();
+    }
+
+    @Test
+    void aMemberMakesItsOwnCertificatesIfToldTo() throws OptionException, IOException {
+        String[] options = {
+            "--data-dir=d",
+            "--auto-tls",
+            "--peer-auto-tls",
+            "--listen-client-urls=https://127.0.0.1:2379",
+            "--advertise-client-urls=https://127.0.0.1:2379",
+            "--listen-peer-urls=https://127.0.0.1:2380",
+            "--initial-advertise-peer-urls=https://127.0.0.1:2380",
+            "--initial-cluster=default=https://127.0.0.1:2380,m2=https://127.0.0.2:2380"
+        };
+
+        LatticeConfig config = start(options).config();
+
+        TlsFiles clients = config.grpc().tls();
+        assertThat(clients).isNotNull().isNotEqualTo(config.cluster().tls());
+        assertThat(config.cluster().tls().ca()).isNull();
+        byte[] key = Files.readAllBytes(clients.key());
+        assertThat(start(options).config().grpc().tls()).isEqualTo(clients);
+        assertThat(clients.key()).hasBinaryContent(key);
+    }
+
+    /// The command for Docker in the notes of etcd's releases.
+    @Test
+    void aLoneMemberMayAdvertiseEveryAddress() throws OptionException {
+        EtcdCommandLine.Start start =
+                start(
+                        "--name=s1",
+                        "--listen-client-urls=http://0.0.0.0:2379",
+                        "--advertise-client-urls=http://0.0.0.0:2379",
+                        "--listen-peer-urls=http://0.0.0.0:2380",
+                        "--initial-advertise-peer-urls=http://0.0.0.0:2380",
+                        "--initial-cluster=s1=http://0.0.0.0:2380",
+                        "--initial-cluster-token=tkn",
+                        "--initial-cluster-state=new");
+
+        assertThat(start.config().cluster().peers())
+                .singleElement()
+                .satisfies(peer -> assertThat(peer.raftAddress().isWildcard()).isFalse());
+        assertThat(start.notices()).anyMatch(notice -> notice.contains("nobody can call"));
+    }
+
+    @Test
+    void aMembersUrlMayHaveAnotherNameOfTheHost() throws OptionException {
+        LatticeConfig.Cluster cluster =
+                start(
+                                "--name=m",
+                                "--initial-advertise-peer-urls=http://127.0.0.1:2380",
+                                "--initial-cluster=m=http://localhost:2380,o=http://localhost:2")
+                        .config()
+                        .cluster();
+
+        assertThat(cluster.raftAddress()).isEqualTo(new HostPort("localhost", 2380));
+    }
+
+    @Test
+    void someClientUrlsMayDoWithoutTls() throws OptionException, IOException {
+        TlsFiles tls = certificates();
+
+        LatticeConfig config =
+                start(
+                                "--listen-client-urls=http://127.0.0.1:1,https://127.0.0.1:2",
+                                "--advertise-client-urls=http://127.0.0.1:1",
+                                "--cert-file=" + tls.chain(),
+                                "--key-file=" + tls.key())
+                        .config();
+
+        assertThat(config.grpc().binds()).containsExactly(new HostPort("127.0.0.1", 2));
+        assertThat(config.grpc().plainBinds()).containsExactly(new HostPort("127.0.0.1", 1));
+        assertThat(config.cluster().clientUrls()).containsExactly(URI.create("http://127.0.0.1:1"));
+    }
+
+    @Test
+    void whatIsMoreThanPossibleIsCutAndSaid() throws OptionException {
+        EtcdCommandLine.Start start = start("--max-request-bytes=10485760");
+
+        assertThat(start.config().limits().requestBytes()).isEqualTo(3 << 20);
+        assertThat(start.notices())
+                .containsExactly("--max-request-bytes: 3145728 counts, not 10485760");
+    }
+
+    @Test
+    void whatAnEtcdIgnoresIsSaid() throws OptionException {
+        EtcdCommandLine.Start start = start("--auth-token=simple,key=a");
+
+        assertThat(start.notices())
+                .anyMatch(notice -> notice.startsWith("--auth-token: key=a has no effect"));
+        assertThat(start.config().auth().certificateUsers()).isFalse();
+    }
+
+    @Test
+    void theVariableForTheVersionSetsNothing() throws OptionException {
+        EtcdCommandLine read =
+                EtcdCommandLine.read(List.of(), Map.of("ETCD_VERSION", "v3.5.9"), directory);
+
+        assertThat(read)
+                .isInstanceOfSatisfying(
+                        EtcdCommandLine.Start.class,
+                        start ->
+                                assertThat(start.notices())
+                                        .containsExactly(
+                                                "ETCD_VERSION=v3.5.9 sets no option: ignored"));
+    }
+
+    @Test
+    void aMemberThatCannotBeStartedMakesNoCertificates() {
+        assertThatThrownBy(() ->
+                        start(
+                                "--data-dir=d",
+                                "--peer-auto-tls",
+                                "--listen-peer-urls=https://127.0.0.1:2380",
+                                "--max-txn-ops=0"))
+                .hasMessageContaining("--max-txn-ops");
+
+        assertThat(directory.resolve("d")).doesNotExist();
+    }
+
+    @Test
+    void variablesAreOptionsToo() throws OptionException {
+        var start =
+                (EtcdCommandLine.Start)
+                        EtcdCommandLine.read(
+                                List.of("--max-txn-ops", "9"),
+                                Map.of(
+                                        "ETCD_NAME", "m7",
+                                        "ETCD_AUTO_COMPACTION_RETENTION", "",
+                                        "ETCD_PORT", "tcp://10.0.0.9:2379",
+                                        "HOME", "/"),
+                                directory);
+
+        assertThat(start.config().cluster().nodeId()).isEqualTo("m7");
+        assertThat(start.config().limits().txnOps()).isEqualTo(9);
+        assertThat(start.notices())
+                .containsExactly("unrecognized environment variable ETCD_PORT: ignored");
+    }
+
+    @Test
+    void anOptionThatStandsInBothIsRefused() {
+        assertThatThrownBy(() ->
+                        EtcdCommandLine.read(
+                                List.of("--name=m1"), Map.of("ETCD_NAME", "m1"), directory))
+                .isInstanceOf(OptionException.class)
+                .hasMessage("found both ETCD_NAME and --name; allowed one of them");
+    }
+
+    @Test
+    void withAFileNothingElseCounts() throws OptionException, IOException {
+        // As an editor of Windows saves it.
+        Files.write(
+                directory.resolve("etcd.yml"),
+                ("\uFEFF"
+                                + """
+                                name: m3
+                                snapshot-count: 5000
+                                heartbeat-interval: 100
+                                listen-client-urls: http://127.0.0.1:1379, http://127.0.0.1:1479
+                                watch-progress-notify-interval: 2000000000
+                                cors:
+                                proxy: 'off'
+                                log-outputs: [stdout]
+                                client-transport-security:
+                                  client-cert-auth: false
+                                  cert-file:
+                                peer-transport-security:
+                                  auto-tls: no
+                                """
+                                        .replace("\n", "\r\n"))
+                        .getBytes(StandardCharsets.UTF_8));
+
+        var start =
+                (EtcdCommandLine.Start)
+                        EtcdCommandLine.read(
+                                List.of("--name=m1", "--config-file", "etcd.yml"),
+                                Map.of("ETCD_MAX_TXN_OPS", "9"),
+                                directory);
+
+        LatticeConfig config = start.config();
+        assertThat(config.cluster().nodeId()).isEqualTo("m3");
+        assertThat(config.limits().txnOps()).isEqualTo(128);
+        assertThat(config.limits().watchProgressInterval()).isEqualTo(Duration.ofSeconds(2));
+        assertThat(config.grpc().binds()).hasSize(2);
+        assertThat(config.cluster().clientUrls())
+                .containsExactly(URI.create("http://127.0.0.1:1379"));
+        assertThat(config.raft().snapshotThresholdEntries()).isEqualTo(5_000);
+        assertThat(config.telemetry().logOutputs().targets()).containsExactly("stdout");
+        assertThat(start.notices())
+                .satisfiesExactly(
+                        ignored -> assertThat(ignored).contains("other options", "name"),
+                        unknown -> assertThat(unknown).contains("proxy is no option of etcd's"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "a: [",
+                "- a",
+                "name",
+                "snapshot-count: many",
+                "client-transport-security: {allowed-cn: [anna]}"
+            })
+    void aFileThatIsWrongIsRefusedByName(String text) throws IOException {
+        Files.writeString(directory.resolve("etcd.yml"), text);
+
+        assertThatThrownBy(() -> start("--config-file=etcd.yml"))
+                .isInstanceOf(OptionException.class)
+                .hasMessageContaining("etcd.yml");
+    }
+
+    /// What Go's package `flag` says, on which scripts may rely.
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--nmae=x | flag provided but not defined: -nmae",
+                "--name | flag needs an argument: -name",
+                "---name=x | bad flag syntax: ---name=x",
+                "--=x | bad flag syntax: --=x",
+                "--pre-vote=maybe | invalid value \"maybe\" for flag -pre-vote: allowed true or false",
+                "-max-txn-ops=-1 | invalid value \"-1\" for flag -max-txn-ops: allowed an integer from 0 on",
+                "--corrupt-check-time=5 | invalid value \"5\" for flag -corrupt-check-time: allowed a time such as 500ms or 1h30m",
+            })
+    void aCommandLineThatCannotBeReadIsWrongUsage(String argument, String message) {
+        assertThatThrownBy(() -> start(argument))
+                .isInstanceOfSatisfying(
+                        OptionException.class, e -> assertThat(e.isUsage()).isTrue())
+                .hasMessage(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "start | found start; allowed options only",
+                "--max-txn-ops=0 | --max-txn-ops: found 0; allowed an integer from 1 to 100000",
+                "--name=a/b | --name: found \"a/b\"; allowed 1 to 255 letters",
+                "--listen-client-urls=http://0.0.0.0:1 | --advertise-client-urls is required",
+                "--listen-peer-urls=ftp://h:1 | --listen-peer-urls: found ftp://h:1; allowed http://HOST:PORT",
+                "--initial-advertise-peer-urls=, | --initial-advertise-peer-urls: found ,; allowed http://HOST:PORT",
+                "--listen-peer-urls=http://host:1 | allowed an IP address or localhost to listen on",
+                "--listen-peer-urls=https://127.0.0.1:1 | --peer-cert-file: found nothing; allowed a file",
+                "--listen-metrics-urls=https://127.0.0.1:1 | --listen-metrics-urls: found \"https://127.0.0.1:1\"; allowed http URLs",
+                "--initial-cluster=m1=http://h:1 | --initial-cluster: found [m1=http://h:1] without this node",
+                "--initial-cluster=m1 | --initial-cluster: found m1; allowed NAME=URL",
+                "--initial-cluster-state=old | --initial-cluster-state: found \"old\"; allowed \"new\", \"existing\"",
+                "--heartbeat-interval=300 | found 1000 with --heartbeat-interval 300; allowed five times as much",
+                "--auto-compaction-mode=never | --auto-compaction-mode: found \"never\"",
+                "--feature-gates=Speed=true | --feature-gates: found Speed",
+                "--feature-gates=AllBeta | --feature-gates: found AllBeta; allowed AllBeta=true",
+                "--log-format=xml | --log-format: found xml; allowed json or console",
+                "--log-level=loud | --log-level: found \"loud\"",
+                "--discovery-token=x | --discovery-token: found x; allowed nothing",
+            })
+    void whatNoMemberCanBeStartedWithIsNamedAsItWasGiven(String argument, String message) {
+        assertThatThrownBy(() -> start(argument))
+                .isInstanceOfSatisfying(
+                        OptionException.class, e -> assertThat(e.isUsage()).isFalse())
+                .hasMessageContaining(message);
+    }
+
+    @Test
+    void cipherSuitesThatAreWeakAreLeftOut() throws OptionException, IOException {
+        TlsFiles tls = certificates();
+        List<String> arguments =
+                new ArrayList<>(
+                        List.of(
+                                "--listen-client-urls=https://127.0.0.1:2379",
+                                "--advertise-client-urls=https://127.0.0.1:2379",
+                                "--cert-file=" + tls.chain(),
+                                "--key-file=" + tls.key()));
+        String suites = "--cipher-suites=TLS_RSA_WITH_AES_256_GCM_SHA384";
+
+        assertThatThrownBy(() -> start(with(arguments, suites)))
+                .hasMessageContaining("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+        assertThatThrownBy(() -> start(with(arguments, "--cipher-suites=ROT13")))
+                .hasMessageContaining("--cipher-suites: found");
+        String sound = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
+        EtcdCommandLine.Start start =
+                start(
+                        with(
+                                arguments,
+                                suites
+                                        + ",TLS_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305,"
+                                        + sound));
+
+        assertThat(start.config().grpc().cipherSuites())
+                .containsExactly("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256", sound);
+        assertThat(start.notices())
+                .containsExactly(
+                        "--cipher-suites: TLS_RSA_WITH_AES_256_GCM_SHA384 is left out, since it is weak");
+    }
+
+    /// As in examples for containers.
+    @Test
+    void clientsAreSentToAHostThatTheyCanReach() throws OptionException {
+        LatticeConfig named =
+                start(
+                                "--listen-client-urls=http://0.0.0.0:2379",
+                                "--advertise-client-urls=http://app_etcd_1:2379",
+                                "--log-level=INFO")
+                        .config();
+        LatticeConfig unnamed =
+                start(
+                                "--listen-client-urls=http://0.0.0.0:2379",
+                                "--advertise-client-urls=http://localhost:2379",
+                                "--listen-peer-urls=http://0.0.0.0:2380")
+                        .config();
+
+        assertThat(named.cluster().clientUrls())
+                .containsExactly(URI.create("http://app_etcd_1:2379"));
+        assertThat(unnamed.cluster().clientUrls())
+                .singleElement()
+                .isNotEqualTo(URI.create("http://localhost:2379"));
+    }
+
+    @Test
+    void theLogMayLieWhereEtcdHasIt() throws OptionException, IOException {
+        Files.createDirectories(directory.resolve("d/member/wal"));
+
+        assertThat(start("--data-dir=d", "--wal-dir=d/member/wal").config().paths().walDir())
+                .isEqualTo(directory.resolve("d/member/wal"));
+    }
+
+    @Test
+    void anEtcdsDataIsLeftAlone() throws IOException {
+        Path etcds = Files.createDirectories(directory.resolve("d/member/snap"));
+
+        assertThatThrownBy(() -> start("--data-dir=d"))
+                .isInstanceOf(OptionException.class)
+                .hasMessageContaining("lattice snapshot restore " + etcds + "/db");
+    }
+
+    @Test
+    void helpAndVersionNeedNothingElse() throws OptionException {
+        assertThat(EtcdCommandLine.read(List.of("-h"), NO_VARIABLES, directory))
+                .isInstanceOfSatisfying(
+                        EtcdCommandLine.Help.class,
+                        help ->
+                                assertThat(help.text())
+                                        .contains("--warning-unary-request-duration '300ms'")
+                                        .contains("--initial-cluster-token 'etcd-cluster'"));
+        assertThat(EtcdCommandLine.read(List.of("--version"), NO_VARIABLES, directory))
+                .isInstanceOf(EtcdCommandLine.Version.class);
+    }
+
+    private EtcdCommandLine.Start start(String... arguments) throws OptionException {
+        return (EtcdCommandLine.Start)
+                EtcdCommandLine.read(List.of(arguments), NO_VARIABLES, directory);
+    }
+
+    private static String[] with(List<String> arguments, String last) {
+        List<String> all = new ArrayList<>(arguments);
+        all.add(last);
+        return all.toArray(String[]::new);
+    }
+
+    private TlsFiles certificates() throws IOException {
+        return DevCertificates.createCa(directory.resolve("tls"), Instant.now())
+                .createServer("m1", "m1", "m1");
+    }
+}
