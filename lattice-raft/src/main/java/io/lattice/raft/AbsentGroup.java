@@ -1,11 +1,5 @@
 package io.lattice.raft;
 
-import io.lattice.raft.member.NodeSettings;
-import io.lattice.raft.member.RaftIdentity;
-import io.lattice.raft.peer.DataHasher;
-import io.lattice.raft.peer.LeaseRenewer;
-import io.lattice.raft.peer.PeerServer;
-import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
@@ -19,6 +13,12 @@ import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
+import io.lattice.raft.member.NodeSettings;
+import io.lattice.raft.member.RaftIdentity;
+import io.lattice.raft.peer.DataHasher;
+import io.lattice.raft.peer.LeaseRenewer;
+import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;

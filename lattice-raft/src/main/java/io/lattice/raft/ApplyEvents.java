@@ -1,11 +1,11 @@
 package io.lattice.raft;
 
-import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.proto.command.CommandBatch;
 import io.lattice.raft.log.DelayedSync;
+import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.read.ApplyWait;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.Proposer;
-import io.lattice.proto.command.CommandBatch;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.raft.ApplyListener;
 import io.lattice.statemachine.txn.Outcome;
@@ -29,7 +29,7 @@ final class ApplyEvents implements ApplyListener {
     private final String group;
     private final Proposer proposer;
     private final ReadIndex readIndex;
-    private final ApplyWait gate;
+    private final ApplyWait applyWait;
     private final DelayedSync log;
     private final BiConsumer<String, Throwable> fatal;
     private final DurationHistogram durations = DurationHistogram.ofDisk();
@@ -45,13 +45,13 @@ final class ApplyEvents implements ApplyListener {
             String group,
             Proposer proposer,
             ReadIndex readIndex,
-            ApplyWait gate,
+            ApplyWait applyWait,
             DelayedSync log,
             BiConsumer<String, Throwable> fatal) {
         this.group = group;
         this.proposer = proposer;
         this.readIndex = readIndex;
-        this.gate = gate;
+        this.applyWait = applyWait;
         this.log = log;
         this.fatal = fatal;
     }
@@ -91,19 +91,19 @@ final class ApplyEvents implements ApplyListener {
     public void applied(LogPosition position, CommandBatch batch, List<List<Outcome>> outcomes) {
         durations.record(System.nanoTime() - beganNanos);
         proposer.applied(position, batch, outcomes);
-        gate.advance(position.index());
+        applyWait.advance(position.index());
     }
 
     @Override
     public void advanced(LogPosition position) {
         proposer.advanced(position);
-        gate.advance(position.index());
+        applyWait.advance(position.index());
     }
 
     @Override
     public void snapshotInstalled(LogPosition position) {
         proposer.snapshotInstalled();
-        gate.advance(position.index());
+        applyWait.advance(position.index());
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.lattice.raft;
 
 import com.google.common.net.HostAndPort;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.PeerClients;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.raft.peer.RaftId;
-import io.lattice.proto.peer.ProbeReply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

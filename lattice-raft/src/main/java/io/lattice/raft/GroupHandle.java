@@ -1,5 +1,13 @@
 package io.lattice.raft;
 
+import io.lattice.proto.command.ClusterMember;
+import io.lattice.proto.peer.HashReply;
+import io.lattice.proto.peer.HashRequest;
+import io.lattice.proto.peer.LeaveRequest;
+import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.RenewReply;
+import io.lattice.proto.peer.RenewRequest;
+import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.peer.DataHasher;
 import io.lattice.raft.peer.LeaseRenewer;
@@ -12,14 +20,6 @@ import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.Proposer;
 import io.lattice.raft.write.Voters;
-import io.lattice.proto.command.ClusterMember;
-import io.lattice.proto.peer.HashReply;
-import io.lattice.proto.peer.HashRequest;
-import io.lattice.proto.peer.LeaveRequest;
-import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.RenewReply;
-import io.lattice.proto.peer.RenewRequest;
-import io.lattice.proto.peer.TermRequest;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
@@ -281,10 +281,9 @@ public final class GroupHandle {
     /// Asks members whether they have the group open.
     ///
     /// @param raftIds their identities
-    /// @param patienceNanos who hasn't answered by then doesn't
+    /// @param timeoutNanos who hasn't answered by then doesn't
     /// @return those that answered, this node included if it is among them; never fails
-    public CompletableFuture<Set<String>> answering(
-            Collection<String> raftIds, long patienceNanos) {
+    public CompletableFuture<Set<String>> answering(Collection<String> raftIds, long timeoutNanos) {
         Set<String> answered = ConcurrentHashMap.newKeySet();
         List<CompletableFuture<Void>> all = new ArrayList<>();
         for (String raftId : raftIds) {
@@ -305,36 +304,36 @@ public final class GroupHandle {
                     });
         }
         return CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
-                .completeOnTimeout(null, patienceNanos, TimeUnit.NANOSECONDS)
+                .completeOnTimeout(null, timeoutNanos, TimeUnit.NANOSECONDS)
                 .thenApply(_ -> Set.copyOf(answered));
     }
 
     /// Whether a majority of the voters answers.
     ///
-    /// @param patienceNanos who hasn't answered by then doesn't
+    /// @param timeoutNanos who hasn't answered by then doesn't
     /// @return never fails
-    public CompletableFuture<Boolean> hasMajority(long patienceNanos) {
+    public CompletableFuture<Boolean> hasMajority(long timeoutNanos) {
         Voters voters = view.voters();
-        return answering(voters.all(), patienceNanos).thenApply(voters::isMajority);
+        return answering(voters.all(), timeoutNanos).thenApply(voters::isMajority);
     }
 
     /// Whether a member doesn't answer and the others are a majority of the voters without it: stopping it changes nothing.
     ///
-    /// @param patienceNanos who hasn't answered by then doesn't
+    /// @param timeoutNanos who hasn't answered by then doesn't
     /// @return never fails
-    public CompletableFuture<Boolean> isDispensable(String raftId, long patienceNanos) {
+    public CompletableFuture<Boolean> isDispensable(String raftId, long timeoutNanos) {
         Voters voters = view.voters();
         Set<String> asked = voters.all();
         asked.add(raftId);
-        return answering(asked, patienceNanos)
+        return answering(asked, timeoutNanos)
                 .thenApply(answered -> !answered.contains(raftId) && voters.isMajority(answered));
     }
 
     /// Asks the other voters whether a node is no member any more, this one or another. Only a leader that proves to be one says so.
     ///
-    /// @param patienceNanos who hasn't answered by then doesn't say so
+    /// @param timeoutNanos who hasn't answered by then doesn't say so
     /// @return never fails
-    public CompletableFuture<Boolean> isOut(String raftId, long patienceNanos) {
+    public CompletableFuture<Boolean> isOut(String raftId, long timeoutNanos) {
         CompletableFuture<Boolean> out = new CompletableFuture<>();
         List<CompletableFuture<Void>> all = new ArrayList<>();
         for (String voter : view.voters().current()) {
@@ -356,7 +355,7 @@ public final class GroupHandle {
         var _ =
                 CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
                         .thenRun(() -> out.complete(false));
-        return out.completeOnTimeout(false, patienceNanos, TimeUnit.NANOSECONDS);
+        return out.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
     }
 
     /// Asks a member whether it has the log on disk up to an index, and would vote.

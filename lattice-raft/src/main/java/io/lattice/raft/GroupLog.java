@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import io.lattice.proto.peer.LogEnd;
 import io.lattice.raft.leader.RecoveringVoter;
 import io.lattice.raft.leader.VoterNode;
 import io.lattice.raft.log.DelayedSync;
@@ -12,7 +13,6 @@ import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.ratis.RaftView;
-import io.lattice.proto.peer.LogEnd;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogExtent;
 import java.io.IOException;
@@ -43,7 +43,7 @@ final class GroupLog {
     /// @param process random for each process
     /// @throws IOException if a directory can't be used
     GroupLog(
-            RaftHost.Parts host,
+            RaftHost.HostContext host,
             GroupSettings group,
             RaftView view,
             PeerSender members,

@@ -1,5 +1,9 @@
 package io.lattice.raft;
 
+import io.lattice.proto.peer.LeaveReply;
+import io.lattice.proto.peer.LoadReply;
+import io.lattice.proto.peer.LogEnd;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.leader.LeakedRequests;
 import io.lattice.raft.leader.LedGroup;
@@ -22,13 +26,9 @@ import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.raft.read.ApplyWait;
 import io.lattice.raft.read.ReadIndex;
+import io.lattice.raft.write.AllVotersAck;
 import io.lattice.raft.write.Durability;
 import io.lattice.raft.write.Proposer;
-import io.lattice.raft.write.StoredAnswers;
-import io.lattice.proto.peer.LeaveReply;
-import io.lattice.proto.peer.LoadReply;
-import io.lattice.proto.peer.LogEnd;
-import io.lattice.proto.peer.ProbeReply;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogBounds;
 import java.io.IOException;
@@ -48,7 +48,7 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /// This process' member of one Raft group, from its files on: how it comes into the group, is looked after, and leaves or closes.
-/// Made, ticked and closed by a [RaftHost]; what serves clients uses its [#node()]. Thread-safe.
+/// Made, ticked and closed by a [RaftHost]; what serves clients uses its [#handle()]. Thread-safe.
 ///
 /// All parts are there before Ratis opens the group; the [RaftView] tells them when it has. Whatever must end the process is reported
 /// to the host, which doesn't return to normal operation.
@@ -56,13 +56,13 @@ public final class GroupMember {
     /// How often the agreed peer URLs are read. The node needs them before it can serve.
     private static final long PEER_URLS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private final RaftHost.Parts host;
+    private final RaftHost.HostContext host;
     private final RatisCalls calls;
     private final RaftView view;
     private final LogAppenders appenders;
-    private final ApplyWait gate = new ApplyWait();
+    private final ApplyWait applyWait = new ApplyWait();
     private final LatticeStateMachine stateMachine;
-    private final GroupHandle node;
+    private final GroupHandle handle;
     private final Leadership leadership;
     private final LedGroup led;
     private final Membership membership;
@@ -85,7 +85,7 @@ public final class GroupMember {
     /// Reads and, where a crash left it half written, mends the group's log.
     ///
     /// @throws IOException if a directory can't be used
-    GroupMember(RaftHost.Parts host, GroupSettings group) throws IOException {
+    GroupMember(RaftHost.HostContext host, GroupSettings group) throws IOException {
         this.host = host;
         this.group = group;
         NodeSettings settings = host.settings().node();
@@ -115,8 +115,8 @@ public final class GroupMember {
                         host.settings().writes(),
                         host.completions(),
                         process);
-        StoredAnswers answers =
-                new StoredAnswers(
+        AllVotersAck answers =
+                new AllVotersAck(
                         view,
                         members,
                         () -> this.group.durability(),
@@ -127,10 +127,11 @@ public final class GroupMember {
                         host.completions());
         proposer.answerBy(answers);
         appenders.onStored(answers::stored);
-        ReadIndex readIndex = new ReadIndex(view, members, gate, pauses);
+        ReadIndex readIndex = new ReadIndex(view, members, applyWait, pauses);
         appenders.beforeCommit(readIndex::recordCommitIndex);
-        ApplyEvents applications =
-                new ApplyEvents(group.name(), proposer, readIndex, gate, log.syncs(), host.fatal());
+        ApplyEvents applyEvents =
+                new ApplyEvents(
+                        group.name(), proposer, readIndex, applyWait, log.syncs(), host.fatal());
         this.stateMachine =
                 new LatticeStateMachine(
                         group.storeDirectory(settings.dataDirectory()),
@@ -140,7 +141,7 @@ public final class GroupMember {
                                 host.settings().ratis().logRetainedEntries(),
                                 () -> host.load().get().getLeaderships()),
                         log.found(),
-                        applications);
+                        applyEvents);
         this.leadership =
                 new Leadership(calls, view, appenders::followers, electionTimeoutMax.toMillis());
         this.led = new LedGroup(leadership, members, () -> this.group.voters());
@@ -158,8 +159,8 @@ public final class GroupMember {
                         new TermFile(log.folders().log()),
                         proposer,
                         members,
-                        applications::workedMs);
-        this.node =
+                        applyEvents::workedMs);
+        this.handle =
                 new GroupHandle(
                         view,
                         proposer,
@@ -167,10 +168,10 @@ public final class GroupMember {
                         stateMachine,
                         leadership,
                         members,
-                        new RaftMetrics(view, applications),
+                        new RaftMetrics(view, applyEvents),
                         tls == null ? null : tls.schemes());
         if (!group.fixed()) {
-            node.followManifest();
+            handle.followManifest();
         }
         this.opening =
                 new GroupOpener(
@@ -211,9 +212,9 @@ public final class GroupMember {
                 System.nanoTime());
     }
 
-    private PeerRequestHandler openServices(StoredAnswers answers) {
+    private PeerRequestHandler openServices(AllVotersAck answers) {
         return new PeerRequestHandler(
-                node,
+                handle,
                 calls,
                 answers,
                 membership,
@@ -244,8 +245,8 @@ public final class GroupMember {
     }
 
     /// What serves clients uses of the group.
-    public GroupHandle node() {
-        return node;
+    public GroupHandle handle() {
+        return handle;
     }
 
     /// Returns the cluster id that this group's clients see, or 0 if that follows from the cluster's name.
@@ -311,12 +312,12 @@ public final class GroupMember {
         host.identity().founders().noteLogMade(group.id());
         answering = true;
         RaftServer.Division started = calls.division();
-        gate.advance(stateMachine.getLastAppliedTermIndex().getIndex());
+        applyWait.advance(stateMachine.getLastAppliedTermIndex().getIndex());
         synchronized (this) {
             requireNotStopping();
             stateMachine.expectNoClose();
             view.open(started);
-            node.proposer().start(e -> host.fatal().accept("the proposer's thread died", e));
+            handle.proposer().start(e -> host.fatal().accept("the proposer's thread died", e));
         }
     }
 
@@ -350,15 +351,15 @@ public final class GroupMember {
         guarded(
                 "a look at what waits failed",
                 () -> {
-                    waiting[0] = node.readIndex().tick(now);
-                    waiting[0] |= node.proposer().tick(now);
-                    waiting[0] |= gate.expire(now);
+                    waiting[0] = handle.readIndex().tick(now);
+                    waiting[0] |= handle.proposer().tick(now);
+                    waiting[0] |= applyWait.expire(now);
                     watchdog.tick(now);
                     leaked.tick(now);
                     log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
                     if (now - peerUrlsNanos >= PEER_URLS_NANOS) {
                         peerUrlsNanos = now;
-                        node.learnPeerUrls();
+                        handle.learnPeerUrls();
                     }
                 });
         return waiting[0];
@@ -469,8 +470,8 @@ public final class GroupMember {
         stopping = true;
         answering = false;
         stateMachine.expectClose();
-        node.readIndex().stop();
-        node.proposer().stop();
+        handle.readIndex().stop();
+        handle.proposer().stop();
     }
 
     /// Ends what is left when consensus has stopped.

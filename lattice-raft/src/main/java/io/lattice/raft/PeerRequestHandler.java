@@ -1,11 +1,5 @@
 package io.lattice.raft;
 
-import io.lattice.raft.member.AgreedPlace;
-import io.lattice.raft.member.GroupSettings;
-import io.lattice.raft.member.Membership;
-import io.lattice.raft.peer.PeerServer;
-import io.lattice.raft.write.LocalDivision;
-import io.lattice.raft.write.StoredAnswers;
 import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
@@ -19,6 +13,12 @@ import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
+import io.lattice.raft.member.AgreedPlace;
+import io.lattice.raft.member.GroupSettings;
+import io.lattice.raft.member.Membership;
+import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.write.AllVotersAck;
+import io.lattice.raft.write.LocalDivision;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.time.Duration;
@@ -29,9 +29,9 @@ import java.util.function.Supplier;
 
 /// What this node answers to the others for a group that is open here.
 final class PeerRequestHandler implements PeerServer.Handler {
-    private final GroupHandle node;
+    private final GroupHandle handle;
     private final LocalDivision division;
-    private final StoredAnswers answers;
+    private final AllVotersAck answers;
     private final Membership membership;
     private final Supplier<GroupSettings> group;
     private final Duration requestTimeout;
@@ -42,15 +42,15 @@ final class PeerRequestHandler implements PeerServer.Handler {
     /// @param formed what this node says of its log
     /// @param load how much this process leads
     PeerRequestHandler(
-            GroupHandle node,
+            GroupHandle handle,
             LocalDivision division,
-            StoredAnswers answers,
+            AllVotersAck answers,
             Membership membership,
             Supplier<GroupSettings> group,
             Duration requestTimeout,
             Supplier<ProbeReply> formed,
             Supplier<LoadReply> load) {
-        this.node = node;
+        this.handle = handle;
         this.division = division;
         this.answers = answers;
         this.membership = membership;
@@ -62,7 +62,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
 
     @Override
     public long term(String raftId) {
-        return raftId.equals(node.view().raftId()) ? node.view().term() : 0;
+        return raftId.equals(handle.view().raftId()) ? handle.view().term() : 0;
     }
 
     @Override
@@ -72,19 +72,21 @@ final class PeerRequestHandler implements PeerServer.Handler {
 
     @Override
     public void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
-        node.readIndex()
+        handle.readIndex()
                 .confirmLeadership(
                         ageNanos, System.nanoTime() + requestTimeout.toNanos(), callback);
     }
 
     @Override
     public void forward(ForwardRequest request, Consumer<ForwardReply> callback) {
-        node.proposer().forward(request, callback);
+        handle.proposer().forward(request, callback);
     }
 
     @Override
     public ProbeReply probe() {
-        return formed.get().toBuilder().setStored(Math.max(0, node.view().flushedIndex())).build();
+        return formed.get().toBuilder()
+                .setStored(Math.max(0, handle.view().flushedIndex()))
+                .build();
     }
 
     @Override
@@ -94,7 +96,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
     }
 
     private void admit(JoinRequest request, Consumer<JoinReply> callback) {
-        AgreedMembers agreed = node.agreedMembers();
+        AgreedMembers agreed = handle.agreedMembers();
         if (agreed.isEmpty()) {
             membership.join(request, group.get(), callback);
             return;
@@ -152,7 +154,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
 
     private void tellRemoved(
             LeaveRequest request, LeaveReply reply, Consumer<LeaveReply> callback) {
-        AgreedMembers agreed = node.agreedMembers();
+        AgreedMembers agreed = handle.agreedMembers();
         String raftId = request.getRaftId();
         String nodeId = GroupHandle.Member.nodeOf(raftId);
         withAddedAddress(
@@ -170,12 +172,12 @@ final class PeerRequestHandler implements PeerServer.Handler {
 
     @Override
     public void renew(RenewRequest request, Consumer<RenewReply> callback) {
-        node.renewer().renew(request, callback);
+        handle.renewer().renew(request, callback);
     }
 
     @Override
     public void hash(HashRequest request, Consumer<HashReply> callback) {
-        node.hasher().hash(request, callback);
+        handle.hasher().hash(request, callback);
     }
 
     @Override

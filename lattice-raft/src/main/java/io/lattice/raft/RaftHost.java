@@ -1,6 +1,7 @@
 package io.lattice.raft;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.peer.LoadReply;
 import io.lattice.raft.leader.LeaderSpread;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.Watchdog;
@@ -13,7 +14,6 @@ import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.raft.ratis.LogAppenders;
 import io.lattice.raft.ratis.RatisServer;
-import io.lattice.proto.peer.LoadReply;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
@@ -54,7 +54,7 @@ public final class RaftHost implements AutoCloseable {
 
     private static final long IDLE_TICK_MS = 50;
 
-    private final Parts parts;
+    private final HostContext parts;
     private final Map<RaftGroupId, GroupMember> groups = new ConcurrentHashMap<>();
 
     /// Groups that are open or being opened.
@@ -74,7 +74,7 @@ public final class RaftHost implements AutoCloseable {
     /// @param members reaches members of any group by their Raft identities
     /// @param fatal told what happened when the process must end; called on any thread
     /// @param load how much this process leads
-    record Parts(
+    record HostContext(
             RaftSettings settings,
             RaftIdentity identity,
             RatisServer ratis,
@@ -95,7 +95,7 @@ public final class RaftHost implements AutoCloseable {
             throws IOException {
         PeerTls material = settings.tls();
         this.parts =
-                new Parts(
+                new HostContext(
                         settings,
                         identity,
                         new RatisServer(

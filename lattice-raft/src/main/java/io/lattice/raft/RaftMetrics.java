@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 /// What the Raft edge measures of itself. Any thread.
 public final class RaftMetrics {
     private final RaftView view;
-    private final ApplyEvents applications;
+    private final ApplyEvents applyEvents;
 
-    RaftMetrics(RaftView view, ApplyEvents applications) {
+    RaftMetrics(RaftView view, ApplyEvents applyEvents) {
         this.view = view;
-        this.applications = applications;
+        this.applyEvents = applyEvents;
     }
 
     /// How long committed entries took to be applied, up to being visible to readers.
     public DurationHistogram applies() {
-        return applications.durations();
+        return applyEvents.durations();
     }
 
     /// How long syncs of the Raft log took.
@@ -31,7 +31,7 @@ public final class RaftMetrics {
 
     /// How often another leader took over, as far as this node heard.
     public long leaderChanges() {
-        return applications.leaderChanges();
+        return applyEvents.leaderChanges();
     }
 
     /// Log entries that another member isn't known to have; null unless this node leads, and for itself.

@@ -54,8 +54,8 @@ class BrokenLinkTest {
         nodes.awaitLeader().put("before", "1");
         nodes.stop(nodes.get("n3"));
         TestNode leader = nodes.awaitLeader();
-        long had = leader.node().view().lastIndex();
-        while (leader.node().view().startIndex() <= had) {
+        long had = leader.handle().view().lastIndex();
+        while (leader.handle().view().startIndex() <= had) {
             leader.fillFast(200);
         }
 
@@ -128,18 +128,18 @@ class BrokenLinkTest {
                 .ignoreExceptions()
                 .until(() -> {
                     TestNode leading = nodes.awaitLeader();
-                    long term = leading.node().view().term();
-                    long had = follower.node().view().flushedIndex();
+                    long term = leading.handle().view().term();
+                    long had = follower.handle().view().flushedIndex();
                     link.loseAnswers();
                     CompletableFuture<Long> put = leading.putAsync("key", "value");
                     try {
                         await().pollInterval(Duration.ofMillis(1))
-                                .until(() -> follower.node().view().flushedIndex() > had);
+                                .until(() -> follower.handle().view().flushedIndex() > had);
                     } finally {
                         link.breakOff();
                     }
                     return put.get(LIMIT.toSeconds(), TimeUnit.SECONDS) > 0
-                            && leading.node().view().term() == term;
+                            && leading.handle().view().term() == term;
                 });
 
         assertThat(follower.get("key")).isEqualTo("value");

@@ -30,12 +30,12 @@ class DurabilityTest {
     }
 
     private static CompletableFuture<Void> putAfter(TestNodes nodes, TestNode node, String key) {
-        long before = nodes.awaitLeader().node().view().lastIndex();
+        long before = nodes.awaitLeader().handle().view().lastIndex();
         return node.putAsync(key, "v")
                 .thenAccept(_ ->
                         assertThat(nodes.all())
                                 .allSatisfy(voter ->
-                                        assertThat(voter.node().view().flushedIndex())
+                                        assertThat(voter.handle().view().flushedIndex())
                                                 .as(key)
                                                 .isGreaterThan(before)));
     }

@@ -40,7 +40,7 @@ class FirstStartTest {
     }
 
     private List<String> voters() {
-        return nodes.awaitLeader().node().view().voters().current().stream().sorted().toList();
+        return nodes.awaitLeader().handle().view().voters().current().stream().sorted().toList();
     }
 
     @Test
@@ -51,7 +51,7 @@ class FirstStartTest {
         TestNode third = nodes.start("n3");
 
         assertThat(third.get("a")).isEqualTo("1");
-        String joined = third.node().view().raftId();
+        String joined = third.handle().view().raftId();
         await().atMost(LIMIT).untilAsserted(() -> assertThat(voters()).hasSize(3).contains(joined));
         nodes.assertNothingFatal();
     }
@@ -61,7 +61,7 @@ class FirstStartTest {
     void whoFoundedALogThatNeverGetsALeaderJoinsTheOthers() throws Exception {
         startTwo();
         TestNode.Plan third = plan("n3");
-        begunInVain(third, nodes.get("n2").node().view().raftId());
+        begunInVain(third, nodes.get("n2").handle().view().raftId());
         nodes.stop(nodes.get("n2"));
 
         TestNode.Beginning beginning = nodes.begin("n3");

@@ -95,13 +95,13 @@ class ForgottenWritesTest {
         try (LogLines elections = LogLines.of(ELECTIONS)) {
             TestNode back = nodes.start(behind.settings().nodeId());
             TestNode cut = nodes.start(forgetful.settings().nodeId());
-            String asked = back.node().view().memberId() + "-LeaderElection";
+            String asked = back.handle().view().memberId() + "-LeaderElection";
             await().atMost(LIMIT)
                     .until(() ->
                             elections.count(line ->
                                     line.startsWith(asked) && line.contains("REJECTED"))
                                     > 2);
-            assertThat(cut.node().view().leader()).isNull();
+            assertThat(cut.handle().view().leader()).isNull();
         }
         nodes.start(leader.settings().nodeId());
 

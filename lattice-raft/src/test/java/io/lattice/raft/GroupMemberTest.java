@@ -10,13 +10,13 @@ import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-import io.lattice.raft.log.DirectoryException;
-import io.lattice.raft.member.GroupSettings.PeerAddress;
-import io.lattice.raft.peer.PeerWire;
 import io.lattice.proto.command.Proposal;
 import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
+import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.PeerWire;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -65,14 +65,14 @@ class GroupMemberTest {
 
             assertThat(node.hash()).isEqualTo(hash);
             assertThat(node.fatal()).isEmpty();
-            return node.node().view().startIndex();
+            return node.handle().view().startIndex();
         }
     }
 
     /// Until a checkpoint has let the log's beginning go.
     private static void fillUntilPurged(TestNode node) throws Exception {
         await().atMost(LIMIT).until(node::leads);
-        while (node.node().view().startIndex() <= 0) {
+        while (node.handle().view().startIndex() <= 0) {
             node.fillFast(200);
         }
         // Ratis deletes the files later.
@@ -294,13 +294,13 @@ class GroupMemberTest {
 
             assertThat(node.fatal()).isNotEmpty();
         }
-        assertThat(node.node().view().isClosed()).as("nothing is written any more").isTrue();
+        assertThat(node.handle().view().isClosed()).as("nothing is written any more").isTrue();
     }
 
     @Test
     void aFailedWriteOfTheLogIsFatal() throws Exception {
         try (TestNode node = start()) {
-            RaftServer.Division division = node.node().view().division();
+            RaftServer.Division division = node.handle().view().division();
 
             division.getStateMachine()
                     .event()
@@ -317,13 +317,13 @@ class GroupMemberTest {
     void aLoneLeaderWhoseEntriesRatisRefusesBeginsAnotherTerm() throws Exception {
         try (TestNode node = start()) {
             node.put("a", "1");
-            long term = node.node().view().term();
+            long term = node.handle().view().term();
 
             node.exhaustPermits();
 
             assertThat(node.putAsync("b", "2").get(LIMIT.toSeconds(), TimeUnit.SECONDS))
                     .isPositive();
-            assertThat(node.node().view().term()).isGreaterThan(term);
+            assertThat(node.handle().view().term()).isGreaterThan(term);
             assertThat(node.get("b")).isEqualTo("2");
             assertThat(node.fatal()).isEmpty();
         }
@@ -388,7 +388,7 @@ class GroupMemberTest {
         try (TestNode node = start()) {
             node.put("a", "1");
 
-            node.node().view().division().close();
+            node.handle().view().division().close();
 
             await().atMost(LIMIT)
                     .until(() ->

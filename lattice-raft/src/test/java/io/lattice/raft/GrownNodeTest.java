@@ -4,13 +4,13 @@ import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lattice.proto.command.ChangeMembers;
+import io.lattice.proto.command.ClusterMember;
+import io.lattice.proto.command.Command;
 import io.lattice.raft.log.KnownIndex;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
-import io.lattice.proto.command.ChangeMembers;
-import io.lattice.proto.command.ClusterMember;
-import io.lattice.proto.command.Command;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.txn.Outcome;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ class GrownNodeTest {
         standalone = true;
         TestNode alone = nodes.start("n1");
         agree(alone);
-        assertThat(alone.node().agreedMembers().all()).hasSize(2);
+        assertThat(alone.handle().agreedMembers().all()).hasSize(2);
         nodes.stop(alone);
         standalone = false;
         members = addresses;
@@ -85,10 +85,10 @@ class GrownNodeTest {
         TestNode first = nodes.start("n1");
         TestNode second = nodes.start("n2");
 
-        assertThat(second.node().members())
+        assertThat(second.handle().members())
                 .extracting(GroupHandle.Member::nodeId)
                 .containsExactlyInAnyOrder("n1", "n2");
-        assertThat(first.node().agreedMembers().isEmpty()).isTrue();
+        assertThat(first.handle().agreedMembers().isEmpty()).isTrue();
     }
 
     /// Adds a learner that never comes.
@@ -98,7 +98,7 @@ class GrownNodeTest {
                 ChangeMembers.newBuilder()
                         .addFounding(member(1, "n1"))
                         .setAdd(member(2, "").toBuilder().setLearner(true));
-        node.node()
+        node.handle()
                 .proposer()
                 .propose(
                         Command.newBuilder().setChangeMembers(change).build(),

@@ -64,8 +64,8 @@ class JoiningNodeTest {
     @Test
     void aNodeWhoseLeaderFallsSilentBeforeItIsAMemberJoinsNevertheless() throws Exception {
         TestNode.Plan wiped = wipeN3AndLeaveN1Alone();
-        String alone = nodes.get("n1").node().view().raftId();
-        long term = nodes.get("n1").node().view().term();
+        String alone = nodes.get("n1").handle().view().raftId();
+        long term = nodes.get("n1").handle().view().term();
 
         TestNode.Beginning joining = nodes.begin("n3");
         try (LogLines lines = LogLines.of(Membership.class.getPackage());
@@ -89,8 +89,8 @@ class JoiningNodeTest {
     @Test
     void whatANodeHadFetchedBeforeItWasAMemberIsNotKept() throws Exception {
         TestNode.Plan wiped = wipeN3AndLeaveN1Alone();
-        String alone = nodes.get("n1").node().view().raftId();
-        long term = nodes.get("n1").node().view().term();
+        String alone = nodes.get("n1").handle().view().raftId();
+        long term = nodes.get("n1").handle().view().term();
         TestNode.Beginning joining = nodes.begin("n3");
         try (Leader leader = new Leader(wiped.bindPort())) {
             LogEntryProto entry =
@@ -126,9 +126,9 @@ class JoiningNodeTest {
                     leaving.member().askWhetherGone(true, _ -> {});
                     TestNode leader = nodes.awaitLeader();
                     leader.member().reconcile(List.of("n1", "n2"), List.of(), true);
-                    RaftView view = leader.node().view();
+                    RaftView view = leader.handle().view();
                     return view.isInForce(view.configuration())
-                            && leader.node().members().size() == 2;
+                            && leader.handle().members().size() == 2;
                 });
         TestNode.Plan back = stopped("n3").settings();
 
@@ -178,7 +178,7 @@ class JoiningNodeTest {
         TestNode.Plan wiped = stopped("n3").settings();
         FileTrees.delete(wiped.walDirectory());
         FileTrees.delete(wiped.dataDirectory());
-        await().atMost(LIMIT).until(() -> !nodes.get("n1").node().view().leads());
+        await().atMost(LIMIT).until(() -> !nodes.get("n1").handle().view().leads());
         return wiped;
     }
 

@@ -91,7 +91,7 @@ class KilledWhileJoiningTest {
             TestNode back = nodes.start("n3");
 
             assertServes(back);
-            assertThat(nodes.awaitLeader().node().view().listeners()).isEmpty();
+            assertThat(nodes.awaitLeader().handle().view().listeners()).isEmpty();
             nodes.stop(back);
         }
         long seed = Long.getLong("lattice.seed", System.nanoTime());
@@ -130,7 +130,7 @@ class KilledWhileJoiningTest {
         nodes.leadWithout("n3");
         List<PeerAddress> elsewhere = new ArrayList<>(addresses.subList(0, 2));
         elsewhere.addAll(TestNode.addresses(3).subList(2, 3));
-        String real = nodes.get("n3").node().view().raftId();
+        String real = nodes.get("n3").handle().view().raftId();
         try (LogLines lines = LogLines.of(Membership.class.getPackage())) {
             TestNode.Beginning impostor =
                     TestNode.startAsync(

@@ -33,14 +33,14 @@ class LeakedRequestsTest {
 
     /// A part of a snapshot that came too late, as after a connection has broken.
     private static void sendStrayPart(TestNode leader, TestNode follower) {
-        RaftView view = follower.node().view();
+        RaftView view = follower.handle().view();
         RaftServer.Division division = view.division();
         InstallSnapshotRequestProto part =
                 InstallSnapshotRequestProto.newBuilder()
                         .setServerRequest(
                                 RaftRpcRequestProto.newBuilder()
                                         .setRequestorId(
-                                                RaftPeerId.valueOf(leader.node().view().raftId())
+                                                RaftPeerId.valueOf(leader.handle().view().raftId())
                                                         .toByteString())
                                         .setReplyId(
                                                 RaftPeerId.valueOf(view.raftId()).toByteString())
@@ -70,7 +70,7 @@ class LeakedRequestsTest {
             nodes.stop(leader);
             nodes.start(behind.settings().nodeId());
             LeakedRequests leaked =
-                    new LeakedRequests(busy.node().view(), Duration.ofMillis(1_500));
+                    new LeakedRequests(busy.handle().view(), Duration.ofMillis(1_500));
 
             await().atMost(LIMIT)
                     .until(() -> {

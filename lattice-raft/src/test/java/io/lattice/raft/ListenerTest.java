@@ -65,11 +65,11 @@ class ListenerTest {
     }
 
     private void assertListens(TestNode node) {
-        assertThat(node.node().view().isListener()).isTrue();
-        assertThat(nodes.awaitLeader().node().members())
+        assertThat(node.handle().view().isListener()).isTrue();
+        assertThat(nodes.awaitLeader().handle().members())
                 .filteredOn(GroupHandle.Member::listener)
                 .extracting(GroupHandle.Member::raftId)
-                .containsExactly(node.node().view().raftId());
+                .containsExactly(node.handle().view().raftId());
     }
 
     private void assertListensWithTheData(TestNode node) throws Exception {
@@ -88,9 +88,9 @@ class ListenerTest {
         TestNode joined = nodes.start("n3");
 
         assertListens(joined);
-        assertThat(joined.node().view().startIndex()).isPositive();
+        assertThat(joined.handle().view().startIndex()).isPositive();
         assertThat(nodes.awaitLeader().member().led().candidates())
-                .doesNotContain(joined.node().view().raftId());
+                .doesNotContain(joined.handle().view().raftId());
         nodes.stop(joined);
         nodes.awaitLeader().put("meanwhile", "1");
         TestNode restarted = nodes.start("n3");
@@ -104,14 +104,14 @@ class ListenerTest {
             throws Exception {
         TestNode leader = nodes.awaitLeader();
         TestNode follower = other(leader, "n3");
-        long term = listener.node().view().term();
+        long term = listener.handle().view().term();
 
         nodes.stop(follower);
 
-        await().atMost(LIMIT).until(() -> leader.node().view().leader() == null);
-        await().atMost(LIMIT).until(() -> listener.node().view().leader() == null);
-        assertThat(listener.node().view().isListener()).isTrue();
-        assertThat(listener.node().view().term()).isEqualTo(term);
+        await().atMost(LIMIT).until(() -> leader.handle().view().leader() == null);
+        await().atMost(LIMIT).until(() -> listener.handle().view().leader() == null);
+        assertThat(listener.handle().view().isListener()).isTrue();
+        assertThat(listener.handle().view().term()).isEqualTo(term);
         nodes.start(follower.settings().nodeId());
         listener.put("again", "1");
         assertThat(nodes.awaitLeader().get("again")).isEqualTo("1");
@@ -150,7 +150,7 @@ class ListenerTest {
         await().atMost(LIMIT)
                 .until(() -> {
                     takeOutOthersAs(nodes.awaitLeader());
-                    return nodes.awaitLeader().node().members().size() == 2;
+                    return nodes.awaitLeader().handle().members().size() == 2;
                 });
         nodes.stop(listener);
         configure(addresses.subList(0, 2), addresses.subList(2, 3));
@@ -172,7 +172,7 @@ class ListenerTest {
         await().atMost(LIMIT)
                 .until(() -> {
                     takeOutOthersAs(nodes.awaitLeader());
-                    return former.node().view().isListener();
+                    return former.handle().view().isListener();
                 });
         assertThat(voter.get("before")).isEqualTo("1");
         nodes.stop(former);

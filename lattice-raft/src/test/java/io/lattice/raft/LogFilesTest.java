@@ -28,8 +28,8 @@ class LogFilesTest {
         TestNode.Plan alone = TestNode.settings(root, "n1", TestNode.addresses(1));
         try (TestNode node = TestNode.start(alone, 1_000)) {
             node.put("a", "1");
-            RaftLog log = node.node().view().division().getRaftLog();
-            long index = node.node().view().appliedIndex();
+            RaftLog log = node.handle().view().division().getRaftLog();
+            long index = node.handle().view().appliedIndex();
 
             try (AutoCloseableLock _ = ((RaftLogBase) log).writeLock()) {
                 CompletableFuture<LogEntryProto> entry =

@@ -33,21 +33,21 @@ class MovedMemberTest {
         nodes.start(addresses);
         nodes.awaitLeader().put("before", "1");
         nodes.leadWithout("n3");
-        String identity = nodes.get("n3").node().view().raftId();
+        String identity = nodes.get("n3").handle().view().raftId();
         PeerAddress moved = TestNode.addresses(3).getLast();
 
         await().atMost(LIMIT)
                 .until(() -> {
                     TestNode leader = nodes.awaitLeader();
                     leader.member().readdress(Map.of("n3", "127.0.0.1:" + moved.port()));
-                    return leader.node().members().stream()
+                    return leader.handle().members().stream()
                             .anyMatch(it -> it.address().endsWith(":" + moved.port()));
                 });
         nodes.stop(nodes.get("n3"));
         addresses = List.of(addresses.get(0), addresses.get(1), moved);
         TestNode back = nodes.start("n3");
 
-        assertThat(back.node().view().raftId()).isEqualTo(identity);
+        assertThat(back.handle().view().raftId()).isEqualTo(identity);
         assertThat(back.get("before")).isEqualTo("1");
         // Now each of the two that are left needs the other.
         nodes.stop(nodes.get("n1"));

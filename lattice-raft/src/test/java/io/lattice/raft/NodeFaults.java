@@ -23,7 +23,7 @@ final class NodeFaults {
     /// Has Ratis lose all permits of this leadership for entries under way. By itself it loses one when an entry is
     /// applied before it is registered; nothing that it shows takes one for good.
     static void exhaustPermits(TestNode node) throws ReflectiveOperationException {
-        RaftServer.Division division = node.node().view().division();
+        RaftServer.Division division = node.handle().view().division();
         Object role = invoke(division, "getRole");
         Object leader = ((Optional<?>) invoke(role, "getLeaderState")).orElseThrow();
         Method acquire =

@@ -80,10 +80,10 @@ class OverlappingAppendsTest {
         await().atMost(LIMIT).until(() -> nodes.stream().anyMatch(TestNode::leads));
         follower = nodes.removeFirst();
         follower.put("a", "1");
-        leader = nodes.getFirst().node().view().raftId();
-        otherLeader = nodes.getLast().node().view().raftId();
+        leader = nodes.getFirst().handle().view().raftId();
+        otherLeader = nodes.getLast().handle().view().raftId();
         TestNode.closeAll(nodes);
-        division = follower.node().view().division();
+        division = follower.handle().view().division();
     }
 
     @AfterEach

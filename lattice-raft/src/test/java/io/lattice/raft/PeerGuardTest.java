@@ -105,10 +105,10 @@ class PeerGuardTest {
 
     @Test
     void aRequestToThisIdentityIsAnswered() {
-        RequestVoteReplyProto reply = askForVote(node.node().view().raftId());
+        RequestVoteReplyProto reply = askForVote(node.handle().view().raftId());
 
         assertThat(reply.getServerReply().getSuccess()).isFalse();
-        assertThat(reply.getTerm()).isEqualTo(node.node().view().term());
+        assertThat(reply.getTerm()).isEqualTo(node.handle().view().term());
     }
 
     @Test

@@ -2,8 +2,8 @@ package io.lattice.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.powercut.Choices;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.powercut.Choices;
 import io.lattice.raft.write.Durability;
 import io.lattice.statemachine.storage.FileTrees;
 import java.nio.file.Path;

@@ -70,14 +70,14 @@ final class PowerLoss {
 
     /// Whether a power cut would take the log's last entry.
     static boolean isLogUnsynced(TestNode node) {
-        long last = node.node().view().lastIndex();
+        long last = node.handle().view().lastIndex();
         return node.member().log().syncs().onDisk(last) < last;
     }
 
     /// What a power cut leaves of a node.
     private record Remains(TestNode node, TestNode.Plan left, long last, long kept) {
         static Remains of(TestNode node, Path scratch) throws IOException {
-            long last = node.node().view().lastIndex();
+            long last = node.handle().view().lastIndex();
             long kept = node.member().log().syncs().onDisk(last);
             return new Remains(node, node.copyAsKilled(scratch), last, kept);
         }

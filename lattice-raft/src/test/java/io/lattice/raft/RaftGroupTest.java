@@ -84,7 +84,8 @@ class RaftGroupTest {
         List<CompletableFuture<Long>> puts = new ArrayList<>();
         old.put("a", "1");
 
-        CompletableFuture<?> transfer = old.node().transferLeadership(next.node().view().raftId());
+        CompletableFuture<?> transfer =
+                old.handle().transferLeadership(next.handle().view().raftId());
         while (!transfer.isDone()) {
             CompletableFuture<Long> put = next.putAsync("k" + puts.size(), "v");
             puts.add(put);
@@ -137,8 +138,8 @@ class RaftGroupTest {
     }
 
     private static boolean isDispensable(TestNode asked, TestNode member) {
-        return asked.node()
-                .isDispensable(member.node().view().raftId(), TimeUnit.SECONDS.toNanos(5))
+        return asked.handle()
+                .isDispensable(member.handle().view().raftId(), TimeUnit.SECONDS.toNanos(5))
                 .join();
     }
 
@@ -147,14 +148,14 @@ class RaftGroupTest {
         TestNode leader = nodes.awaitLeader();
         TestNode cutOff = follower();
         leader.put("before", "1");
-        long term = leader.node().view().term();
+        long term = leader.handle().view().term();
 
         sender(leader, cutOff).stopAsync().get(30, TimeUnit.SECONDS);
         leader.put("after", "2");
 
         await().atMost(LIMIT).until(() -> cutOff.getLocally("after").equals("2"));
         // By another leadership, as Ratis doesn't do it by itself.
-        assertThat(cutOff.node().view().term()).isGreaterThan(term);
+        assertThat(cutOff.handle().view().term()).isGreaterThan(term);
         cutOff.put("last", "3");
         assertThat(nodes.awaitLeader().get("last")).isEqualTo("3");
         awaitSameContent();
@@ -190,7 +191,7 @@ class RaftGroupTest {
     private boolean isServedAgainByTheSameLeadership() throws Exception {
         TestNode away = follower();
         TestNode leader = nodes.awaitLeader();
-        long term = leader.node().view().term();
+        long term = leader.handle().view().term();
         String name = away.settings().nodeId();
         LogAppender sender = sender(leader, away);
         nodes.stop(away);
@@ -202,12 +203,12 @@ class RaftGroupTest {
         TestNode back = nodes.start(name);
 
         await().atMost(LIMIT).until(() -> value.equals(back.getLocally("meanwhile")));
-        return leader.node().view().term() == term && sender(leader, back) == sender;
+        return leader.handle().view().term() == term && sender(leader, back) == sender;
     }
 
     private static LogAppender sender(TestNode leader, TestNode follower) {
         return Objects.requireNonNull(
-                leader.member().appenders().get(follower.node().view().raftId()));
+                leader.member().appenders().get(follower.handle().view().raftId()));
     }
 
     @Test
@@ -230,8 +231,8 @@ class RaftGroupTest {
         TestNode away = follower();
         String name = away.settings().nodeId();
         nodes.awaitLeader().put("before", "1");
-        String awayId = away.node().view().raftId();
-        long lastSeen = away.node().view().lastIndex();
+        String awayId = away.handle().view().raftId();
+        long lastSeen = away.handle().view().lastIndex();
         nodes.stop(away);
 
         TestNode leader = fillUntilPurged(lastSeen + 1);
@@ -247,7 +248,7 @@ class RaftGroupTest {
 
         awaitSameContent();
         TestNode back = nodes.get(name);
-        assertThat(back.node().store().applied().index()).isGreaterThan(lastSeen + 1);
+        assertThat(back.handle().store().applied().index()).isGreaterThan(lastSeen + 1);
         assertThat(back.get("before")).isEqualTo("1");
         back.put("after", "2");
         assertThat(nodes.awaitLeader().get("after")).isEqualTo("2");
@@ -265,7 +266,7 @@ class RaftGroupTest {
     /// Returns the leader, whose log doesn't have this entry any more.
     private TestNode fillUntilPurged(long index) throws Exception {
         TestNode leader = nodes.awaitLeader();
-        while (leader.node().view().startIndex() <= index) {
+        while (leader.handle().view().startIndex() <= index) {
             leader.fillFast(200);
             leader = nodes.awaitLeader();
         }
@@ -276,7 +277,7 @@ class RaftGroupTest {
     private void wipedNodeRejoinsWhileWritesGoOn(String name) throws Exception {
         TestNode leader = nodes.awaitLeader();
         TestNode wiped = nodes.get(name) == leader ? follower() : nodes.get(name);
-        long term = leader.node().view().term();
+        long term = leader.handle().view().term();
         nodes.stop(wiped);
         FileTrees.delete(wiped.settings().walDirectory());
         FileTrees.delete(wiped.settings().dataDirectory());
@@ -289,7 +290,7 @@ class RaftGroupTest {
 
         assertThat(writes.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isPositive();
         awaitSameContent();
-        assertThat(leader.node().view().term()).as("nobody had to help out").isEqualTo(term);
+        assertThat(leader.handle().view().term()).as("nobody had to help out").isEqualTo(term);
         nodes.assertNothingFatal();
     }
 
@@ -310,7 +311,7 @@ class RaftGroupTest {
     void aWipedNodeRejoinsUnderANewIdentityInTheOldOnesPlace() throws Exception {
         TestNode wiped = follower();
         String name = wiped.settings().nodeId();
-        String oldId = wiped.node().view().raftId();
+        String oldId = wiped.handle().view().raftId();
         nodes.awaitLeader().fill(20);
         nodes.stop(wiped);
         FileTrees.delete(wiped.settings().walDirectory());
@@ -319,11 +320,11 @@ class RaftGroupTest {
         nodes.start(name);
 
         TestNode back = nodes.get(name);
-        String newId = back.node().view().raftId();
+        String newId = back.handle().view().raftId();
         assertThat(newId).startsWith(name + "~").isNotEqualTo(oldId);
         await().atMost(LIMIT)
                 .untilAsserted(() ->
-                        assertThat(nodes.awaitLeader().node().members())
+                        assertThat(nodes.awaitLeader().handle().members())
                                 .hasSize(3)
                                 .extracting(GroupHandle.Member::raftId)
                                 .contains(newId)
@@ -375,7 +376,7 @@ class RaftGroupTest {
         try (TestNode alone = TestNode.start(killed, 1_000)) {
             await().atMost(LIMIT).until(() -> alone.hash().equals(hash));
 
-            assertThat(alone.node().view().leader()).isNull();
+            assertThat(alone.handle().view().leader()).isNull();
             assertThat(alone.fatal()).isEmpty();
         }
     }

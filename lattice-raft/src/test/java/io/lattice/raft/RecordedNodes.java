@@ -1,9 +1,9 @@
 package io.lattice.raft;
 
-import io.lattice.raft.powercut.PowerCut;
-import io.lattice.raft.powercut.SyncRecorder;
 import io.lattice.raft.log.DelayedSync;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.powercut.PowerCut;
+import io.lattice.raft.powercut.SyncRecorder;
 import io.lattice.raft.write.Durability;
 import java.io.BufferedReader;
 import java.io.IOException;

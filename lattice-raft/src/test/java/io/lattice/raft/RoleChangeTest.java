@@ -72,14 +72,14 @@ class RoleChangeTest {
     }
 
     private boolean hasWantedRole(TestNode node) {
-        RaftView view = node.node().view();
+        RaftView view = node.handle().view();
         boolean wanted = voters.stream().anyMatch(p -> p.nodeId().equals(node.settings().nodeId()));
         return view.isInForce(view.configuration()) && view.isVoter() == wanted;
     }
 
     /// Appends the change of a role on the leader, without any of the leader's precautions.
     private static void appendRoleChange(TestNode leader, String raftId, boolean listener) {
-        RaftView view = leader.node().view();
+        RaftView view = leader.handle().view();
         RaftConfiguration configuration = view.configuration();
         MemberSet current = MemberSet.of(configuration);
         RaftPeer member = current.find(raftId, !listener).orElseThrow();
@@ -91,15 +91,15 @@ class RoleChangeTest {
     void membersSwapRolesWithoutClosingTheirStores() throws Exception {
         TestNode second = startVoterAndListener();
         TestNode first = nodes.get("n1");
-        var firstStore = first.node().store();
-        var secondStore = second.node().store();
+        var firstStore = first.handle().store();
+        var secondStore = second.handle().store();
 
         configure(addresses.subList(1, 2), addresses.subList(0, 1));
         reconcileUntilSettled();
 
         assertThat(nodes.awaitLeader()).isSameAs(second);
-        assertThat(first.node().store()).isSameAs(firstStore);
-        assertThat(second.node().store()).isSameAs(secondStore);
+        assertThat(first.handle().store()).isSameAs(firstStore);
+        assertThat(second.handle().store()).isSameAs(secondStore);
         first.put("after", "2");
         nodes.stop(first);
         second.put("alone", "3");
@@ -110,11 +110,11 @@ class RoleChangeTest {
     @Test
     void aListenerThatMissedItsPromotionVotes() throws Exception {
         TestNode listener = startVoterAndListener();
-        String raftId = listener.node().view().raftId();
+        String raftId = listener.handle().view().raftId();
         nodes.stop(listener);
         TestNode leader = nodes.awaitLeader();
         appendRoleChange(leader, raftId, false);
-        RaftView view = leader.node().view();
+        RaftView view = leader.handle().view();
         await().atMost(LIMIT).until(() -> view.flushedIndex() == view.lastIndex());
         nodes.stop(leader);
 
@@ -123,7 +123,7 @@ class RoleChangeTest {
 
         nodes.awaitLeader().put("after", "2");
         assertThat(nodes.get("n2").get("after")).isEqualTo("2");
-        assertThat(nodes.get("n2").node().view().isVoter()).isTrue();
+        assertThat(nodes.get("n2").handle().view().isVoter()).isTrue();
         nodes.assertNothingFatal();
     }
 
@@ -138,7 +138,7 @@ class RoleChangeTest {
             leader.put("meanwhile", Integer.toString(i));
         }
 
-        assertThat(leader.node().view().voters().current()).hasSize(1);
+        assertThat(leader.handle().view().voters().current()).hasSize(1);
         TestNode back = nodes.start("n2");
         reconcileUntilSettled();
         assertThat(back.get("meanwhile")).isEqualTo("49");
@@ -150,7 +150,7 @@ class RoleChangeTest {
         nodes.start(voters);
         TestNode leader = nodes.awaitLeader();
         List<TestNode> others = nodes.all().stream().filter(node -> node != leader).toList();
-        String dead = others.getFirst().node().view().raftId();
+        String dead = others.getFirst().handle().view().raftId();
         nodes.stop(others.getFirst());
         await().atMost(LIMIT)
                 .until(() ->
@@ -181,18 +181,19 @@ class RoleChangeTest {
         }
         TestNode leader = nodes.awaitLeader();
         List<TestNode> others = nodes.all().stream().filter(node -> node != leader).toList();
-        long end = leader.node().view().lastIndex();
+        long end = leader.handle().view().lastIndex();
         await().atMost(LIMIT)
-                .until(() -> others.stream().allMatch(n -> n.node().view().flushedIndex() >= end));
+                .until(() ->
+                        others.stream().allMatch(n -> n.handle().view().flushedIndex() >= end));
         TestNode demoted = others.getFirst();
         List<TestNode> unaware = others.subList(1, 3);
         // These two take no more entries, and the leader has not noticed yet.
         unaware.forEach(node -> node.member().beginStop());
         var _ = leader.putAsync("pending", "x");
-        await().atMost(LIMIT).until(() -> demoted.node().view().lastIndex() > end);
-        appendRoleChange(leader, demoted.node().view().raftId(), true);
+        await().atMost(LIMIT).until(() -> demoted.handle().view().lastIndex() > end);
+        appendRoleChange(leader, demoted.handle().view().raftId(), true);
         await().atMost(LIMIT).until(() -> !leader.leads());
-        assertThat(demoted.node().view().isVoter()).isTrue();
+        assertThat(demoted.handle().view().isVoter()).isTrue();
         nodes.stop(leader);
         for (TestNode node : unaware) {
             nodes.stop(node);
@@ -214,15 +215,15 @@ class RoleChangeTest {
         configure(addresses.subList(0, 2), List.of());
         nodes.start(voters);
         TestNode leader = nodes.awaitLeader();
-        RaftView follower = nodes.get(leader == nodes.get("n1") ? "n2" : "n1").node().view();
+        RaftView follower = nodes.get(leader == nodes.get("n1") ? "n2" : "n1").handle().view();
         MemberRoles.suspendCandidacy(follower.division(), true);
         leader.put("before", "1");
         LogAppender appender =
                 Objects.requireNonNull(leader.member().appenders().get(follower.raftId()));
-        String rejection = "Failed to recognize " + leader.node().view().raftId();
+        String rejection = "Failed to recognize " + leader.handle().view().raftId();
 
         try (LogLines lines = LogLines.of(RaftServer.Division.class)) {
-            synchronized (leader.node().view().division()) {
+            synchronized (leader.handle().view().division()) {
                 var _ =
                         follower.division()
                                 .getRaftServer()

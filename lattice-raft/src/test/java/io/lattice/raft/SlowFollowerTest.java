@@ -63,7 +63,7 @@ class SlowFollowerTest {
         nodes.start(addresses);
         nodes.leadWithout("n3");
         leader = nodes.awaitLeader();
-        slow = nodes.get("n3").node().view().raftId();
+        slow = nodes.get("n3").handle().view().raftId();
         nodes.get("n3").put("before", "1");
     }
 
@@ -83,8 +83,8 @@ class SlowFollowerTest {
     }
 
     private void fillUntilPurged() throws Exception {
-        long last = leader.node().view().lastIndex();
-        while (leader.node().view().startIndex() <= last) {
+        long last = leader.handle().view().lastIndex();
+        while (leader.handle().view().startIndex() <= last) {
             leader.fillFast(200);
         }
     }
@@ -130,7 +130,7 @@ class SlowFollowerTest {
     void aSnapshotIsContinuedAfterARestartOfTheFollowerWhateverTheLeaderDeletesMeanwhile()
             throws Exception {
         long size = stallASnapshot();
-        long logStart = leader.node().view().startIndex();
+        long logStart = leader.handle().view().startIndex();
         for (int i = 0; i < 5; i++) {
             leader.fillFast(200);
         }
@@ -138,7 +138,7 @@ class SlowFollowerTest {
         nodes.stop(nodes.get("n3"));
         link.breakOff();
         leader.fillFast(400);
-        assertThat(leader.node().view().startIndex()).isLessThan(logStart + 400);
+        assertThat(leader.handle().view().startIndex()).isLessThan(logStart + 400);
 
         long carried = link.carried();
         link.resume();
@@ -178,7 +178,7 @@ class SlowFollowerTest {
 
     /// The closed segments of a node's log whose entries are on the heap.
     private static long cachedSegments(TestNode node) throws ReflectiveOperationException {
-        Object found = node.node().view().division().getRaftLog();
+        Object found = node.handle().view().division().getRaftLog();
         for (String getter : List.of("getRaftLogCache", "getCachedSegmentNum")) {
             Method method = found.getClass().getDeclaredMethod(getter);
             method.setAccessible(true);
@@ -190,7 +190,7 @@ class SlowFollowerTest {
     @Test
     void aStalledFollowerTakesLittleOfTheLeadersMemoryAndCatchesUpFromTheLogsFiles()
             throws Exception {
-        long term = leader.node().view().term();
+        long term = leader.handle().view().term();
         link.stallAfter(0);
 
         putLargeValues();
@@ -211,7 +211,7 @@ class SlowFollowerTest {
         awaitCaughtUp();
         await().atMost(LIMIT).until(() -> cachedSegments(leader) <= 2);
         assertThat(nodes.get("n3").checkpointIndex()).as("it needed no snapshot").isEqualTo(-1);
-        assertThat(leader.node().view().term()).isEqualTo(term);
+        assertThat(leader.handle().view().term()).isEqualTo(term);
     }
 
     @Test

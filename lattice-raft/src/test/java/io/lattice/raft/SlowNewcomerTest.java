@@ -44,21 +44,21 @@ class SlowNewcomerTest {
                     () -> link.holdUp(Duration.ofHours(1)));
 
             TestNode.Beginning stalled = nodes.begin("n2");
-            RaftView before = nodes.get("n1").node().view();
+            RaftView before = nodes.get("n1").handle().view();
             await().atMost(LIMIT).until(() -> before.listeners().size() == 1);
             nodes.get("n1").put("stalled", "2");
             nodes.stop(nodes.get("n1"));
             nodes.start("n1").put("restarted", "3");
 
             assertThat(stalled).isNotDone();
-            assertThat(nodes.get("n1").node().view().voters().current()).hasSize(1);
+            assertThat(nodes.get("n1").handle().view().voters().current()).hasSize(1);
 
             stalled.kill();
             link.holdUp(Duration.ZERO);
             link.breakOff();
             TestNode second = nodes.start("n2");
 
-            assertThat(second.node().view().isVoter()).isTrue();
+            assertThat(second.handle().view().isVoter()).isTrue();
             assertThat(second.get("alone") + second.get("stalled") + second.get("restarted"))
                     .isEqualTo("123");
             assertThat(second.member().publicId())

@@ -1,6 +1,13 @@
 package io.lattice.raft;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.command.CommandBatch;
+import io.lattice.proto.command.Proposal;
+import io.lattice.proto.etcdserverpb.HashKVResponse;
+import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.raft.member.FreePorts;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
@@ -11,13 +18,6 @@ import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.raft.write.TestSettings;
 import io.lattice.raft.write.WriteSettings;
-import io.lattice.proto.command.Command;
-import io.lattice.proto.command.CommandBatch;
-import io.lattice.proto.command.Proposal;
-import io.lattice.proto.etcdserverpb.HashKVResponse;
-import io.lattice.proto.etcdserverpb.PutRequest;
-import io.lattice.proto.etcdserverpb.RangeRequest;
-import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -60,7 +60,7 @@ public final class TestNode implements AutoCloseable {
 
     private final RaftHost host;
     private final GroupMember member;
-    private final GroupHandle node;
+    private final GroupHandle handle;
     private final Plan settings;
 
     /// What would have ended the process.
@@ -160,7 +160,7 @@ public final class TestNode implements AutoCloseable {
     private TestNode(RaftHost host, GroupMember member, Plan settings, List<String> fatal) {
         this.host = host;
         this.member = member;
-        this.node = member.node();
+        this.handle = member.handle();
         this.settings = settings;
         this.fatal = fatal;
     }
@@ -291,8 +291,8 @@ public final class TestNode implements AutoCloseable {
         return member;
     }
 
-    public GroupHandle node() {
-        return node;
+    public GroupHandle handle() {
+        return handle;
     }
 
     /// Has the group go by other members.
@@ -314,7 +314,7 @@ public final class TestNode implements AutoCloseable {
     }
 
     boolean leads() {
-        return node.view().isReadyLeader();
+        return handle.view().isReadyLeader();
     }
 
     private static Command putOf(String key, String value) {
@@ -331,7 +331,7 @@ public final class TestNode implements AutoCloseable {
     CompletableFuture<Long> putAsync(String key, String value) {
         CompletableFuture<Long> revision = new CompletableFuture<>();
         Command command = putOf(key, value);
-        node.proposer()
+        handle.proposer()
                 .propose(
                         command,
                         new Proposer.Completion() {
@@ -397,7 +397,7 @@ public final class TestNode implements AutoCloseable {
     /// Has Ratis write log entries as [#fill] does, but all at once, for logs that have to be long: a [Proposer] has one under
     /// way at a time. Only a leader writes them.
     void fillFast(int entries) throws Exception {
-        var division = (RaftClientAsynchronousProtocol) node.view().division();
+        var division = (RaftClientAsynchronousProtocol) handle.view().division();
         ClientId client = ClientId.randomId();
         List<CompletableFuture<RaftClientReply>> replies = new ArrayList<>();
         for (int i = 0; i < entries; i++) {
@@ -411,7 +411,7 @@ public final class TestNode implements AutoCloseable {
                     division.submitClientRequestAsync(
                             RaftClientRequest.newBuilder()
                                     .setClientId(client)
-                                    .setServerId(RaftPeerId.valueOf(node.view().raftId()))
+                                    .setServerId(RaftPeerId.valueOf(handle.view().raftId()))
                                     .setGroupId(RaftGroupId.valueOf(settings.group().id()))
                                     .setCallId(i)
                                     .setMessage(Message.valueOf(batch.toByteString()))
@@ -431,7 +431,7 @@ public final class TestNode implements AutoCloseable {
     /// Starts a linearizable read; completes with the value, empty if there's no such key.
     CompletableFuture<String> getAsync(String key) {
         CompletableFuture<Boolean> ready = new CompletableFuture<>();
-        node.readIndex()
+        handle.readIndex()
                 .await(
                         System.nanoTime() + TimeUnit.SECONDS.toNanos(CALL_SECONDS),
                         () -> ready.complete(true),
@@ -448,7 +448,7 @@ public final class TestNode implements AutoCloseable {
 
     /// Reads what is applied here.
     String getLocally(String key) {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = handle.store().view()) {
             RangeResponse response =
                     new QueryExecutor(view)
                             .range(
@@ -461,14 +461,14 @@ public final class TestNode implements AutoCloseable {
     }
 
     long revision() {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = handle.store().view()) {
             return view.revision(KEYSPACE);
         }
     }
 
     /// Hash over everything up to the newest revision here, with that revision.
     String hash() {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = handle.store().view()) {
             HashKVResponse response = new QueryExecutor(view).hashKv(KEYSPACE, 0);
             return view.revision(KEYSPACE) + "/" + response.getHash();
         }
@@ -500,17 +500,17 @@ public final class TestNode implements AutoCloseable {
     static void closeAll(Collection<TestNode> nodes) {
         CompletableFuture<?>[] closing =
                 nodes.stream()
-                        .map(node ->
+                        .map(handle ->
                                 CompletableFuture.runAsync(
-                                        () -> closeUnchecked(node::close),
+                                        () -> closeUnchecked(handle::close),
                                         Thread::startVirtualThread))
                         .toArray(CompletableFuture<?>[]::new);
         CompletableFuture.allOf(closing).join();
     }
 
-    private static void closeUnchecked(Closeable node) {
+    private static void closeUnchecked(Closeable handle) {
         try {
-            node.close();
+            handle.close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

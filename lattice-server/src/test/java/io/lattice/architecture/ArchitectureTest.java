@@ -129,8 +129,7 @@ class ArchitectureTest {
     static final ArchRule WRITING_AND_READING_KNOW_NO_RATIS =
             noClasses()
                     .that()
-                    .resideInAnyPackage(
-                            "io.lattice.raft.write..", "io.lattice.raft.read..")
+                    .resideInAnyPackage("io.lattice.raft.write..", "io.lattice.raft.read..")
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("org.apache.ratis..");
@@ -177,7 +176,12 @@ class ArchitectureTest {
                     .that(resideOutsideOfPackages("io.lattice.raft.."))
                     .should()
                     .dependOnClassesThat(
-                            resideInAnyPackage("io.lattice.raft.*..").and(resideOutsideOfPackages("io.lattice.raft.connections..", "io.lattice.raft.files..", "io.lattice.raft.metrics.."))
+                            resideInAnyPackage("io.lattice.raft.*..")
+                                    .and(
+                                            resideOutsideOfPackages(
+                                                    "io.lattice.raft.connections..",
+                                                    "io.lattice.raft.files..",
+                                                    "io.lattice.raft.metrics.."))
                                     .and(
                                             describe(
                                                     "isn't one of " + OPEN_PARTS_OF_RAFT,
@@ -287,10 +291,12 @@ class ArchitectureTest {
             slices().matching("io.lattice.statemachine.(**)").should().beFreeOfCycles();
 
     @ArchTest
-    static final ArchRule PACKAGES_OF_RAFT_FORM_NO_CYCLE = slices().matching("io.lattice.raft.(**)").should().beFreeOfCycles();
+    static final ArchRule PACKAGES_OF_RAFT_FORM_NO_CYCLE =
+            slices().matching("io.lattice.raft.(**)").should().beFreeOfCycles();
 
     @ArchTest
-    static final ArchRule PACKAGES_OF_THE_SERVER_FORM_NO_CYCLE = slices().matching("io.lattice.server.(**)").should().beFreeOfCycles();
+    static final ArchRule PACKAGES_OF_THE_SERVER_FORM_NO_CYCLE =
+            slices().matching("io.lattice.server.(**)").should().beFreeOfCycles();
 
     @ArchTest
     static final ArchRule PACKAGES_OF_THE_GATEWAY_FORM_NO_CYCLE =

@@ -28,7 +28,11 @@ class FuzzTargetsTest {
 
         assertThat(targets).isEqualTo(tests());
         for (String target : targets) {
-            assertThat(Path.of("../lattice-" + target.split("\\.")[2]).resolve(ROOT).resolve("resources").resolve(target.replace('.', '/') + "Inputs"))
+            assertThat(
+                            Path.of("../lattice-" + target.split("\\.")[2])
+                                    .resolve(ROOT)
+                                    .resolve("resources")
+                                    .resolve(target.replace('.', '/') + "Inputs"))
                     .isNotEmptyDirectory();
         }
     }

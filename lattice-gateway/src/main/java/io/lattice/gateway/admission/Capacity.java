@@ -1,7 +1,5 @@
 package io.lattice.gateway.admission;
 
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +26,6 @@ public record Capacity(long heapBytes, Map<String, Long> given) {
     public static Capacity defaults() {
         return new Capacity(Runtime.getRuntime().maxMemory(), Map.of());
     }
-
 
     /// Returns the bound for all tenants of the node together.
     public Bound ofNode(Limit limit) {

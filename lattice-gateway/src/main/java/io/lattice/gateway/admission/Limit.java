@@ -1,7 +1,5 @@
 package io.lattice.gateway.admission;
 
-import java.util.Arrays;
-import java.util.List;
 import java.util.function.LongUnaryOperator;
 
 /// A resource that clients make a node keep, and that is bounded for the node and for each tenant.
@@ -67,5 +65,4 @@ public enum Limit {
     public long defaultFor(long heapBytes) {
         return byHeap.applyAsLong(heapBytes);
     }
-
 }

@@ -1,6 +1,5 @@
 package io.lattice.gateway.audit;
 
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;

@@ -9,12 +9,12 @@ import io.grpc.Status;
 import io.lattice.gateway.admission.RefusableListener;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.json.CallHeaders;
-import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
@@ -24,7 +24,7 @@ import io.netty.util.internal.ThreadExecutorMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Stands before all services of a group: hands them the [Credentials] of each call, and refuses what [Need] says that the user may
+/// Stands before all services of a group: hands them the [Credentials] of each call, and refuses what [RequiredRole] says that the user may
 /// not call. For tenants without authentication it looks at nothing. On the calls' event loops.
 public final class AuthGate implements ServerInterceptor {
     /// etcd's words. A certificate that a proxy shows for all its clients must not make them that user.
@@ -37,7 +37,7 @@ public final class AuthGate implements ServerInterceptor {
     private static final Metadata.Key<String> FROM_PROXY =
             Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final LinearizableGate gate;
     private final Tokens tokens;
     private final boolean certificateUsers;
@@ -45,8 +45,8 @@ public final class AuthGate implements ServerInterceptor {
 
     /// @param gate waits for tokens that this node doesn't know yet
     /// @param certificateUsers whether the common name of a client's certificate is its user
-    AuthGate(GroupHandle node, LinearizableGate gate, Tokens tokens, boolean certificateUsers) {
-        this.node = node;
+    AuthGate(GroupHandle group, LinearizableGate gate, Tokens tokens, boolean certificateUsers) {
+        this.group = group;
         this.gate = gate;
         this.tokens = tokens;
         this.certificateUsers = certificateUsers;
@@ -57,7 +57,7 @@ public final class AuthGate implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         Tenant tenant = Tenant.current();
         String commonName = certificateUsers ? call.getAttributes().get(ClientName.COMMON) : null;
-        BooleanSupplier enabled = () -> node.auth(tenant.keyspace()).enabled();
+        BooleanSupplier enabled = () -> group.auth(tenant.keyspace()).enabled();
         boolean json = Boolean.TRUE.equals(call.getAttributes().get(CallHeaders.JSON));
         if (json && commonName != null && !commonName.isEmpty() && enabled.getAsBoolean()) {
             call.close(COMMON_NAME, new Metadata());
@@ -67,7 +67,7 @@ public final class AuthGate implements ServerInterceptor {
         boolean proxied = json || headers.containsKey(FROM_PROXY);
         Credentials caller = new Credentials(tokens, tenant, headers, proxied ? null : commonName);
         Context context = caller.in(Context.current());
-        if (!caller.areAhead(enabled, node.view()::appliedIndex)) {
+        if (!caller.areAhead(enabled, group.view()::appliedIndex)) {
             return begin(call, headers, next, context, caller);
         }
         EventExecutor loop = ThreadExecutorMap.currentExecutor();
@@ -93,9 +93,9 @@ public final class AuthGate implements ServerInterceptor {
             int keyspace = Tenant.current().keyspace();
             var method = call.getMethodDescriptor();
             if (!method.getType().clientSendsOneMessage()) {
-                caller.introduce(node.auth(keyspace));
+                caller.introduce(group.auth(keyspace));
             }
-            Need need = Need.of(method.getFullMethodName());
+            RequiredRole need = RequiredRole.of(method.getFullMethodName());
             // Locks are checked at each step, and keepalives one by one.
             boolean guarded =
                     !method.getType().serverSendsOneMessage()
@@ -106,11 +106,11 @@ public final class AuthGate implements ServerInterceptor {
                                     call,
                                     headers,
                                     next,
-                                    new StreamAccess(() -> node.auth(keyspace), caller))
+                                    new StreamAccess(() -> group.auth(keyspace), caller))
                             : next.startCall(call, headers);
             return new Listener<>(service, call, context, need) {
                 @Override
-                @Nullable Status refusal(Need needed) {
+                @Nullable Status refusal(RequiredRole needed) {
                     return AuthGate.this.refusal(keyspace, caller, needed);
                 }
             };
@@ -124,14 +124,14 @@ public final class AuthGate implements ServerInterceptor {
         streams.endDenied();
     }
 
-    private @Nullable Status refusal(int keyspace, Credentials caller, Need need) {
-        AuthState auth = node.auth(keyspace);
-        if (need == Need.NOTHING || !auth.enabled()) {
+    private @Nullable Status refusal(int keyspace, Credentials caller, RequiredRole need) {
+        AuthState auth = group.auth(keyspace);
+        if (need == RequiredRole.NOTHING || !auth.enabled()) {
             return null;
         }
         try {
             Permissions permissions = caller.permissions(auth);
-            Refusal refusal = need == Need.ROOT ? permissions.root() : permissions.user();
+            Refusal refusal = need == RequiredRole.ROOT ? permissions.root() : permissions.user();
             return refusal == null ? null : ErrorMapper.status(refusal);
         } catch (RefusalException e) {
             return ErrorMapper.status(e);
@@ -141,23 +141,26 @@ public final class AuthGate implements ServerInterceptor {
     /// Looks at a call's request, and has the service take it with its credentials.
     private abstract static class Listener<Q> extends RefusableListener<Q> {
         private final ServerCall<Q, ?> call;
-        private final Need need;
+        private final RequiredRole need;
 
         Listener(
-                ServerCall.Listener<Q> service, ServerCall<Q, ?> call, Context context, Need need) {
+                ServerCall.Listener<Q> service,
+                ServerCall<Q, ?> call,
+                Context context,
+                RequiredRole need) {
             super(service, context);
             this.call = call;
             this.need = need;
         }
 
-        abstract @Nullable Status refusal(Need needed);
+        abstract @Nullable Status refusal(RequiredRole needed);
 
         @Override
         public void onMessage(Q message) {
             if (isRefused()) {
                 return;
             }
-            Status refusal = need == Need.NOTHING ? null : refusal(need.of(message));
+            Status refusal = need == RequiredRole.NOTHING ? null : refusal(need.of(message));
             if (refusal == null) {
                 super.onMessage(message);
             } else {

@@ -7,8 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.raft.GroupHandle;
-import io.lattice.gateway.rpc.CommandAnswer;
+import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -57,6 +56,7 @@ import io.lattice.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.AuthenticateResponse;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Caller;
@@ -94,7 +94,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             Status.UNKNOWN.withDescription(
                     "bcrypt: password length exceeds " + Passwords.BYTES_MAX + " bytes");
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Headers headers;
     private final LinearizableGate gate;
     private final RequestLimits limits;
@@ -106,7 +106,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     /// @param gate reads have to pass it
     /// @param memory bounds the bytes of users, roles and permissions
     AuthService(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             LinearizableGate gate,
             RequestLimits limits,
@@ -115,13 +115,13 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             Passwords passwords,
             Pool memory) {
         this.memory = memory;
-        this.node = node;
+        this.group = group;
         this.headers = headers;
         this.gate = gate;
         this.limits = limits;
         this.writes = writes;
         this.passwords = passwords;
-        this.login = new Login(node, headers, gate, tokens, passwords);
+        this.login = new Login(group, headers, gate, tokens, passwords);
     }
 
     @Override
@@ -139,7 +139,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
                 () ->
                         reply.guard(() -> {
                             Reading found;
-                            try (ReadView view = node.store().view()) {
+                            try (ReadView view = group.store().view()) {
                                 found =
                                         new Reading(
                                                 view.auth(keyspace),
@@ -333,7 +333,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         gate.awaitApplied(
                 () ->
                         reply.guard(() -> {
-                            Refusal refusal = caller.permissions(node.auth(keyspace)).root();
+                            Refusal refusal = caller.permissions(group.auth(keyspace)).root();
                             if (refusal == null) {
                                 passwords.run(keyspace, reply, hashing);
                             } else {
@@ -408,11 +408,11 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     private <A> void propose(Reply<A> reply, AuthCommand.Builder change) {
         Tenant tenant = Tenant.current();
         Command.Builder command = tenant.route().command().setAuth(change);
-        Credentials.sign(command, node.auth(tenant.keyspace()));
+        Credentials.sign(command, group.auth(tenant.keyspace()));
         if (limits.isTooLarge(command.getAuth().getSerializedSize())) {
             throw new RefusalException(Refusal.REQUEST_TOO_LARGE);
         }
-        CommandAnswer<A> answer = new CommandAnswer<>(reply);
+        CommandResponder<A> answer = new CommandResponder<>(reply);
         if (!grows(command.getAuth())) {
             writes.propose(command.build(), answer);
             return;

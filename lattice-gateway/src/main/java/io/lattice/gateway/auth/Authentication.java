@@ -1,19 +1,19 @@
 package io.lattice.gateway.auth;
 
-import io.lattice.gateway.security.TokenKeys;
-import org.jspecify.annotations.Nullable;
-import java.time.Duration;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
-import io.lattice.gateway.admission.Limit;
-import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.WritePacer;
+import io.lattice.gateway.security.TokenKeys;
+import io.lattice.raft.GroupHandle;
 import java.time.Clock;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /// Authentication of one group's tenants: what stands before its services, and the service that manages users.
 public final class Authentication {
@@ -26,11 +26,15 @@ public final class Authentication {
     /// @param certificateUsers whether a client certificate's common name identifies a user
     /// @param jwt the keys of signed tokens, or null for simple tokens
     /// @param defaultTenant the tenant of a signed token that names none
-    public record Settings(Duration tokenTtl, boolean certificateUsers, @Nullable TokenKeys jwt, String defaultTenant) {}
+    public record Settings(
+            Duration tokenTtl,
+            boolean certificateUsers,
+            @Nullable TokenKeys jwt,
+            String defaultTenant) {}
 
     /// @param gate what has to be linearizable has to pass it
     public Authentication(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             LinearizableGate gate,
             RequestLimits limits,
@@ -38,11 +42,11 @@ public final class Authentication {
             Settings settings,
             Passwords passwords,
             Pools pools) {
-        this.tokens = tokens(node, settings, pools.of(Limit.TOKENS));
-        this.gate = new AuthGate(node, gate, tokens, settings.certificateUsers());
+        this.tokens = tokens(group, settings, pools.of(Limit.TOKENS));
+        this.gate = new AuthGate(group, gate, tokens, settings.certificateUsers());
         this.service =
                 new AuthService(
-                        node,
+                        group,
                         headers,
                         gate,
                         limits,
@@ -52,8 +56,8 @@ public final class Authentication {
                         pools.of(Limit.AUTH_BYTES));
     }
 
-    private static Tokens tokens(GroupHandle node, Settings settings, Pool places) {
-        
+    private static Tokens tokens(GroupHandle group, Settings settings, Pool places) {
+
         if (settings.jwt() != null) {
             return new SignedTokens(
                     settings.jwt(),
@@ -62,7 +66,7 @@ public final class Authentication {
                     Clock.systemUTC());
         }
         SimpleTokens simple = new SimpleTokens(settings.tokenTtl(), System::nanoTime, places);
-        node.tellOfTokens(simple);
+        group.tellOfTokens(simple);
         return simple;
     }
 

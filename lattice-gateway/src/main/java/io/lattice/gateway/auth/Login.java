@@ -2,10 +2,7 @@ package io.lattice.gateway.auth;
 
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
-import io.lattice.gateway.rpc.CommandAnswer;
+import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Reply;
@@ -14,6 +11,9 @@ import io.lattice.proto.command.AuthCommand;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.AuthenticateResponse;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
@@ -31,19 +31,19 @@ final class Login {
     private static final Status CANNOT_SIGN =
             Status.UNKNOWN.withDescription("auth: token signing attempted with verify-only key");
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Headers headers;
     private final LinearizableGate gate;
     private final Tokens tokens;
     private final Passwords passwords;
 
     Login(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             LinearizableGate gate,
             Tokens tokens,
             Passwords passwords) {
-        this.node = node;
+        this.group = group;
         this.headers = headers;
         this.gate = gate;
         this.tokens = tokens;
@@ -79,7 +79,7 @@ final class Login {
         gate.awaitApplied(
                 () ->
                         reply.guard(() -> {
-                            AuthState auth = node.auth(keyspace);
+                            AuthState auth = group.auth(keyspace);
                             if (!auth.enabled()) {
                                 throw new RefusalException(Refusal.AUTH_NOT_ENABLED);
                             }
@@ -115,7 +115,7 @@ final class Login {
             return;
         }
         long revision;
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             revision = view.revision(attempt.tenant.keyspace());
         }
         attempt.reply.ok(
@@ -138,8 +138,8 @@ final class Login {
                                                         .setTokenPrefix(prefix)
                                                         .setAuthRevision(auth.revision())))
                         .build();
-        CommandAnswer<AuthenticateResponse> answer = new CommandAnswer<>(attempt.reply);
-        node.proposer()
+        CommandResponder<AuthenticateResponse> answer = new CommandResponder<>(attempt.reply);
+        group.proposer()
                 .propose(
                         command,
                         new Proposer.Completion() {

@@ -2,12 +2,12 @@ package io.lattice.gateway.corruption;
 
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.DataPart;
@@ -46,8 +46,8 @@ public final class CorruptionCheck implements AutoCloseable {
     /// most.
     private static final int REST = 100;
 
-    private final String group;
-    private final GroupHandle node;
+    private final String groupName;
+    private final GroupHandle group;
     private final Supplier<List<Tenant>> tenants;
     private final MemberHashes hashes;
     private final Settings settings;
@@ -66,19 +66,19 @@ public final class CorruptionCheck implements AutoCloseable {
     /// @param scans reads what is compared
     /// @param died told if comparing fails for a reason that nobody expects
     public CorruptionCheck(
-            String group,
-            GroupHandle node,
+            String groupName,
+            GroupHandle group,
             Supplier<List<Tenant>> tenants,
             FairExecutor scans,
             Settings settings,
             Consumer<Throwable> died) {
+        this.groupName = groupName;
         this.group = group;
-        this.node = node;
         this.tenants = tenants;
-        this.hashes = new MemberHashes(node, scans);
+        this.hashes = new MemberHashes(group, scans);
         this.settings = settings;
         this.died = died;
-        node.hashBy(hashes);
+        group.hashBy(hashes);
     }
 
     /// Begins to compare, once this node has all that was acknowledged before.
@@ -100,12 +100,12 @@ public final class CorruptionCheck implements AutoCloseable {
             sound.complete(null);
             while (settings.interval().isPositive()) {
                 Thread.sleep(settings.interval());
-                if (node.view().isReadyLeader()) {
+                if (group.view().isReadyLeader()) {
                     compareAll();
                 }
             }
         } catch (InterruptedException e) {
-            LOG.debug("group {} is compared no more", group, e);
+            LOG.debug("group {} is compared no more", groupName, e);
         } catch (RuntimeException | Error e) {
             // The store closes under our feet when the node stops.
             if (!thread.isInterrupted()) {
@@ -122,18 +122,18 @@ public final class CorruptionCheck implements AutoCloseable {
                 if (difference == null) {
                     return;
                 }
-                node.giveUpLeadership();
+                group.giveUpLeadership();
                 if (System.nanoTime() - reportedNanos >= REPORT_NANOS) {
                     reportedNanos = System.nanoTime();
                     LOG.error(
                             "group {} isn't served by this node: {}. If the others are right, stop"
                                     + " it and empty its data and log directories: it rejoins with"
                                     + " their copy",
-                            group,
+                            groupName,
                             difference);
                 }
             } catch (ExecutionException | RejectedExecutionException e) {
-                LOG.warn("group {} can't be compared yet, it is tried again", group, e);
+                LOG.warn("group {} can't be compared yet, it is tried again", groupName, e);
                 giveUpLeadershipIfDamaged(e);
             }
             Thread.sleep(RETRY);
@@ -143,10 +143,10 @@ public final class CorruptionCheck implements AutoCloseable {
     /// What speaks against serving; null if nothing.
     private @Nullable String difference() throws InterruptedException, ExecutionException {
         long end = System.nanoTime() + START_NANOS;
-        String self = node.view().raftId();
+        String self = group.view().raftId();
         for (Tenant tenant : tenants.get()) {
             DataPart part = DataPart.FIRST;
-            while (part != null && node.members().size() > 1 && System.nanoTime() - end < 0) {
+            while (part != null && group.members().size() > 1 && System.nanoTime() - end < 0) {
                 MemberHashes.Compared found = hashes.compare(tenant.keyspace(), part, false);
                 Votes votes = found.votes();
                 if (votes.hashes().size() == 1 && !(part instanceof DataPart.Users)) {
@@ -181,17 +181,17 @@ public final class CorruptionCheck implements AutoCloseable {
 
     /// Who can't read its own data is to be compared by others.
     private void giveUpLeadershipIfDamaged(Exception failure) {
-        if (failure.getCause() instanceof DamagedStoreException && node.view().isReadyLeader()) {
-            LOG.error("group {}: this node's data is damaged, another is to lead", group);
-            node.giveUpLeadership();
+        if (failure.getCause() instanceof DamagedStoreException && group.view().isReadyLeader()) {
+            LOG.error("group {}: this node's data is damaged, another is to lead", groupName);
+            group.giveUpLeadership();
         }
     }
 
     private void compare(Tenant tenant) throws InterruptedException, ExecutionException {
         DataPart part = DataPart.FIRST;
         while (part != null
-                && node.members().size() > 1
-                && node.view().isReadyLeader()
+                && group.members().size() > 1
+                && group.view().isReadyLeader()
                 && !isCorrupt(tenant)) {
             MemberHashes.Compared found = hashes.compare(tenant.keyspace(), part, true);
             if (!found.votes().agree()) {
@@ -206,7 +206,7 @@ public final class CorruptionCheck implements AutoCloseable {
 
     /// What is known to differ needn't be compared.
     private boolean isCorrupt(Tenant tenant) {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             return view.alarms(tenant.keyspace()).stream()
                     .anyMatch(alarm -> alarm.getAlarm() == AlarmType.CORRUPT);
         } catch (StoreUnavailableException e) {
@@ -227,15 +227,15 @@ public final class CorruptionCheck implements AutoCloseable {
         }
         for (String member : odd) {
             LOG.error("the data of tenant {} on {} is corrupt", tenant.name(), member);
-            raise(tenant, MemberIds.of(node, member));
+            raise(tenant, MemberIds.of(group, member));
         }
-        if (odd.contains(node.view().raftId())) {
-            node.giveUpLeadership();
+        if (odd.contains(group.view().raftId())) {
+            group.giveUpLeadership();
         }
     }
 
     private void raise(Tenant tenant, long member) {
-        node.proposer()
+        group.proposer()
                 .propose(
                         tenant.route()
                                 .command()

@@ -1,10 +1,10 @@
 package io.lattice.gateway.corruption;
 
 import io.lattice.gateway.admission.FairExecutor;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.peer.DataHasher;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.peer.DataHasher;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.DataHash;
@@ -46,7 +46,7 @@ final class MemberHashes implements DataHasher {
     /// What sound data hashes to once in four billion parts.
     private static final int OF_DAMAGE = 0xDA4A6ED;
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final FairExecutor scans;
     private volatile boolean served;
 
@@ -54,8 +54,8 @@ final class MemberHashes implements DataHasher {
     private final Map<String, Long> silent = new HashMap<>();
 
     /// @param scans reads what is hashed
-    MemberHashes(GroupHandle node, FairExecutor scans) {
-        this.node = node;
+    MemberHashes(GroupHandle group, FairExecutor scans) {
+        this.group = group;
         this.scans = scans;
     }
 
@@ -78,7 +78,7 @@ final class MemberHashes implements DataHasher {
     @Override
     public void hash(HashRequest request, Consumer<HashReply> callback) {
         Executor lane = scans.of(request.getKeyspace());
-        node.readIndex()
+        group.readIndex()
                 .await(
                         System.nanoTime() + ANSWER_NANOS,
                         () -> answer(request, lane, callback),
@@ -106,7 +106,7 @@ final class MemberHashes implements DataHasher {
     private HashReply answer(HashRequest request) {
         int keyspace = request.getKeyspace();
         long revision = request.getRevision();
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             DataPart part = partOf(request);
             boolean isThere =
                     revision <= view.revision(keyspace)
@@ -172,8 +172,8 @@ final class MemberHashes implements DataHasher {
                 CompletableFuture.supplyAsync(
                                 () -> hashOwn(keyspace, part, exact), scans.of(keyspace))
                         .get();
-        List<GroupHandle.Member> members = node.members();
-        String self = node.view().raftId();
+        List<GroupHandle.Member> members = group.members();
+        String self = group.view().raftId();
         Map<String, CompletableFuture<HashReply>> asked = new HashMap<>();
         long now = System.nanoTime();
         silent.values().removeIf(until -> until - now <= 0);
@@ -181,7 +181,7 @@ final class MemberHashes implements DataHasher {
             if (!member.raftId().equals(self) && !silent.containsKey(member.raftId())) {
                 CompletableFuture<HashReply> reply = new CompletableFuture<>();
                 asked.put(member.raftId(), reply);
-                node.askForHash(member.raftId(), own.request, reply::complete);
+                group.askForHash(member.raftId(), own.request, reply::complete);
             }
         }
         Map<String, Integer> hashes = new HashMap<>(Map.of(self, own.hashed.hash()));
@@ -209,7 +209,7 @@ final class MemberHashes implements DataHasher {
 
     private Own hashOwn(int keyspace, DataPart part, boolean exact) {
         long began = System.nanoTime();
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             long revision = view.revision(keyspace);
             DataHash.Hashed hashed =
                     DataHash.beginning(

@@ -13,8 +13,7 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
-import io.lattice.raft.GroupHandle;
-import io.lattice.gateway.rpc.CommandAnswer;
+import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -37,6 +36,7 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.RangeStreamResponse;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
@@ -52,37 +52,37 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// etcdserverpb.KV. Mutations go through the proposer, reads through the read fence unless they are serializable. Each call is
+/// etcdserverpb.KV. Mutations go through the proposer, reads through the read index unless they are serializable. Each call is
 /// about its tenant's keyspace.
 public final class KvService implements KVGrpc.AsyncService, BindableService {
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final RequestLimits limits;
     private final WritePacer writes;
     private final LinearizableGate gate;
-    private final IntFunction<PacedRead.Where> newPlace;
+    private final IntFunction<ChunkedRead.ReadContext> newPlace;
 
     /// Where the reads of a keyspace run.
-    private final Map<Integer, PacedRead.Where> places = new ConcurrentHashMap<>();
+    private final Map<Integer, ChunkedRead.ReadContext> places = new ConcurrentHashMap<>();
 
     /// @param scans runs reads that may take long
     /// @param reads those under way whose clients take their time
     /// @param gate what claims to be linearizable has to pass it
     public KvService(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             RequestLimits limits,
             WritePacer writes,
             FairExecutor scans,
-            PacedReads reads,
+            ActiveReads reads,
             LinearizableGate gate) {
         this.gate = gate;
-        this.node = node;
+        this.group = group;
         this.limits = limits;
         this.writes = writes;
         this.newPlace =
                 keyspace ->
-                        new PacedRead.Where(
-                                node,
+                        new ChunkedRead.ReadContext(
+                                group,
                                 headers,
                                 keyspace,
                                 scans.of(keyspace),
@@ -153,7 +153,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             new Reply<>(observer).fail(ErrorMapper.status(refusal));
             return;
         }
-        read(new Question.OfRange(request), request.getSerializable(), observer, stream);
+        read(new ReadRequest.OfRange(request), request.getSerializable(), observer, stream);
     }
 
     private void rangeStream(
@@ -166,7 +166,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             return;
         }
         read(
-                new Question.OfStream(request),
+                new ReadRequest.OfStream(request),
                 request.getSerializable(),
                 observer,
                 stream == null ? StreamControl.NONE : stream);
@@ -174,34 +174,36 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
 
     /// @param stream null if the answer has to be made at once
     private <A extends MessageLite> void read(
-            Question<A> question,
+            ReadRequest<A> question,
             boolean serializable,
             StreamObserver<A> observer,
             @Nullable StreamControl stream) {
-        PacedRead.Where where = place();
+        ChunkedRead.ReadContext context = place();
         if (stream != null && observer instanceof ServerCallStreamObserver<A> call) {
-            Read<A> read = new Read<>(call, where, question, stream);
-            fenced(serializable, read::start, read::fail);
+            Read<A> read = new Read<>(call, context, question, stream);
+            afterReadIndex(serializable, read::start, read::fail);
             return;
         }
         Reply<A> reply = new Reply<>(observer);
-        Runnable whole = () -> reply.guard(() -> reply.ok(whole(question, where)));
-        fenced(serializable, () -> reply.guard(() -> where.lane().execute(whole)), reply::fail);
+        Runnable whole = () -> reply.guard(() -> reply.ok(whole(question, context)));
+        afterReadIndex(
+                serializable, () -> reply.guard(() -> context.lane().execute(whole)), reply::fail);
     }
 
-    private PacedRead.Where place() {
+    private ChunkedRead.ReadContext place() {
         return places.computeIfAbsent(Tenant.current().keyspace(), newPlace::apply)
                 .of(Credentials.current());
     }
 
-    private static <A extends MessageLite> A whole(Question<A> question, PacedRead.Where where) {
-        try (ReadView view = where.node().store().view()) {
+    private static <A extends MessageLite> A whole(
+            ReadRequest<A> question, ChunkedRead.ReadContext context) {
+        try (ReadView view = context.group().store().view()) {
             return Objects.requireNonNull(
-                    question.atOnce(where.query(view), where.keyspace(), Long.MAX_VALUE));
+                    question.atOnce(context.query(view), context.keyspace(), Long.MAX_VALUE));
         }
     }
 
-    private void fenced(
+    private void afterReadIndex(
             boolean serializable, Runnable read, Consumer<StatusRuntimeException> refused) {
         if (serializable) {
             read.run();
@@ -226,7 +228,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 request.getSerializedSize(),
                 request.getPrevKv()
                         ? answer(observer, stream, command -> command.setPut(request), false)
-                        : new CommandAnswer<>(new Reply<>(observer)));
+                        : new CommandResponder<>(new Reply<>(observer)));
     }
 
     /// As [#range(RangeRequest, StreamObserver)].
@@ -247,7 +249,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 request.getPrevKv()
                         ? answer(
                                 observer, stream, command -> command.setDeleteRange(request), false)
-                        : new CommandAnswer<>(new Reply<>(observer)));
+                        : new CommandResponder<>(new Reply<>(observer)));
     }
 
     /// Answers a write. If its answer is too large to be made while it is applied, it is made while the client takes it, from what is
@@ -256,19 +258,20 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
     /// @param stream null if the answer is small
     /// @param write puts the request into a command
     /// @param sorts whether the answer may have to be sorted
-    private <A extends MessageLite> CommandAnswer<A> answer(
+    private <A extends MessageLite> CommandResponder<A> answer(
             StreamObserver<A> observer,
             @Nullable StreamControl stream,
             UnaryOperator<Command.Builder> write,
             boolean sorts) {
         Reply<A> reply = new Reply<>(observer);
         if (stream == null || !(observer instanceof ServerCallStreamObserver<A> call)) {
-            return new CommandAnswer<>(reply);
+            return new CommandResponder<>(reply);
         }
-        PacedRead.Where where = place();
-        LargeAnswer answer = new LargeAnswer(where.reads().memory().of(where.keyspace()), stream);
+        ChunkedRead.ReadContext context = place();
+        LargeResponse answer =
+                new LargeResponse(context.reads().memory().of(context.keyspace()), stream);
         PacedCall paced = new PacedCall(call, answer::close);
-        return new CommandAnswer<>(
+        return new CommandResponder<>(
                 reply,
                 response -> {
                     answer.note(response.getSerializedSize());
@@ -276,14 +279,14 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 },
                 before -> {
                     Command command = write.apply(Command.newBuilder()).build();
-                    long sortBytes = sorts ? where.reads().sortBytes() : 0;
-                    LongRead read =
-                            new LongRead(
+                    long sortBytes = sorts ? context.reads().sortBytes() : 0;
+                    ChunkedUnaryRead read =
+                            new ChunkedUnaryRead(
                                     call,
-                                    where,
+                                    context,
                                     (query, stopped) ->
                                             query.applied(
-                                                    where.keyspace(),
+                                                    context.keyspace(),
                                                     command,
                                                     before,
                                                     sortBytes,
@@ -308,7 +311,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         Refusal refusal = RequestChecks.check(request, limits.txnOps());
         if (refusal == null && RequestChecks.isReadOnly(request)) {
             boolean serializable = RequestChecks.isSerializable(request);
-            read(new Question.OfTxn(request), serializable, observer, stream);
+            read(new ReadRequest.OfTxn(request), serializable, observer, stream);
             return;
         }
         StatusRuntimeException outdated =
@@ -329,13 +332,13 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
     }
 
     /// Answers the txn of another service of this node.
-    private CommandAnswer<TxnResponse> wholeAnswer(
+    private CommandResponder<TxnResponse> wholeAnswer(
             TxnRequest request, StreamObserver<TxnResponse> observer) {
         Reply<TxnResponse> reply = new Reply<>(observer);
-        PacedRead.Where where = place();
+        ChunkedRead.ReadContext context = place();
         Command command = Command.newBuilder().setTxn(request).build();
-        return new CommandAnswer<>(
-                reply, reply::ok, before -> WholeTxnResponse.send(command, before, where, reply));
+        return new CommandResponder<>(
+                reply, reply::ok, before -> WholeTxnResponse.send(command, before, context, reply));
     }
 
     @Override
@@ -347,12 +350,12 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 tenant.route().command().setCompact(request),
                 null,
                 request.getSerializedSize(),
-                new CommandAnswer<>(
+                new CommandResponder<>(
                         reply,
                         response -> {
                             if (request.getPhysical()) {
                                 CompletableFuture<Void> done =
-                                        node.store()
+                                        group.store()
                                                 .compacted(
                                                         tenant.keyspace(), request.getRevision());
                                 var _ = gone.thenRun(() -> done.cancel(false));
@@ -383,7 +386,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             Command.Builder command,
             @Nullable Refusal refusal,
             int encodedBytes,
-            CommandAnswer<?> answer) {
+            CommandResponder<?> answer) {
         Command checked = checked(command, refusal, encodedBytes, answer);
         if (checked != null) {
             writes.propose(checked, answer);
@@ -395,11 +398,11 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             Command.Builder command,
             @Nullable Refusal refusal,
             int encodedBytes,
-            CommandAnswer<?> answer) {
+            CommandResponder<?> answer) {
         Refusal refused = refusal;
         if (refused == null) {
             try {
-                Credentials.sign(command, node.auth(command.getKeyspace()));
+                Credentials.sign(command, group.auth(command.getKeyspace()));
             } catch (RefusalException e) {
                 refused = e.refusal();
             }

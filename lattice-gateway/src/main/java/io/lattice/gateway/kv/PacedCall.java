@@ -3,10 +3,10 @@ package io.lattice.gateway.kv;
 import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/// Tells a [PacedRead], once a call needs one, what happens to the call. Made while the call begins; any thread.
+/// Tells a [ChunkedRead], once a call needs one, what happens to the call. Made while the call begins; any thread.
 final class PacedCall {
     private final Runnable onClose;
-    private volatile @Nullable PacedRead read;
+    private volatile @Nullable ChunkedRead read;
     private volatile boolean closed;
 
     /// @param onClose runs when the client has taken the answer, or has gone; perhaps twice
@@ -22,7 +22,7 @@ final class PacedCall {
         return closed;
     }
 
-    void begin(PacedRead begun) {
+    void begin(ChunkedRead begun) {
         read = begun;
         begun.wake();
         if (closed) {
@@ -32,7 +32,7 @@ final class PacedCall {
 
     /// The transport has room.
     private void ready() {
-        PacedRead begun = read;
+        ChunkedRead begun = read;
         if (begun != null) {
             begun.wake();
         }
@@ -41,7 +41,7 @@ final class PacedCall {
     private void close() {
         closed = true;
         onClose.run();
-        PacedRead begun = read;
+        ChunkedRead begun = read;
         if (begun != null) {
             begun.close();
         }

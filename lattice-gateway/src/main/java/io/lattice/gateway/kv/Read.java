@@ -3,8 +3,8 @@ package io.lattice.gateway.kv;
 import com.google.protobuf.MessageLite;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.statemachine.mvcc.ReadView;
 import org.jspecify.annotations.Nullable;
@@ -21,19 +21,19 @@ final class Read<A extends MessageLite> {
     private static final int UNCLAIMED_BYTES_MAX = 16 << 10;
 
     private final ServerCallStreamObserver<A> call;
-    private final PacedRead.Where where;
-    private final Question<A> question;
+    private final ChunkedRead.ReadContext context;
+    private final ReadRequest<A> question;
     private final StreamControl stream;
     private final PacedCall paced;
-    private volatile AnswerMemory.@Nullable Claim claim;
+    private volatile ResponseMemory.@Nullable Claim claim;
 
     Read(
             ServerCallStreamObserver<A> call,
-            PacedRead.Where where,
-            Question<A> question,
+            ChunkedRead.ReadContext context,
+            ReadRequest<A> question,
             StreamControl stream) {
         this.call = call;
-        this.where = where;
+        this.context = context;
         this.question = question;
         this.stream = stream;
         this.paced = new PacedCall(call, this::release);
@@ -43,7 +43,7 @@ final class Read<A extends MessageLite> {
     void start() {
         try {
             if (!question.isSingleKey() || !answerFromMemory()) {
-                where.lane().execute(this::read);
+                context.lane().execute(this::read);
             }
         } catch (RuntimeException e) {
             fail(ErrorMapper.status(e).asRuntimeException());
@@ -56,8 +56,8 @@ final class Read<A extends MessageLite> {
 
     private boolean answerFromMemory() {
         A answer;
-        try (ReadView view = where.node().store().view()) {
-            answer = question.inMemory(where.query(view), where.keyspace());
+        try (ReadView view = context.group().store().view()) {
+            answer = question.inMemory(context.query(view), context.keyspace());
         }
         return answer != null && reply(answer);
     }
@@ -68,11 +68,12 @@ final class Read<A extends MessageLite> {
         }
         try {
             A answer;
-            try (ReadView view = where.node().store().view()) {
-                answer = question.atOnce(where.query(view), where.keyspace(), AT_ONCE_BYTES_MAX);
+            try (ReadView view = context.group().store().view()) {
+                answer =
+                        question.atOnce(context.query(view), context.keyspace(), AT_ONCE_BYTES_MAX);
             }
             if (answer == null || !reply(answer)) {
-                paced.begin(question.inParts(call, where, stream));
+                paced.begin(question.inParts(call, context, stream));
             }
         } catch (RuntimeException e) {
             fail(ErrorMapper.status(e).asRuntimeException());
@@ -83,10 +84,10 @@ final class Read<A extends MessageLite> {
     private boolean reply(A answer) {
         int bytes = answer.getSerializedSize();
         if (bytes > UNCLAIMED_BYTES_MAX) {
-            AnswerMemory.Claim mine =
-                    where.reads()
+            ResponseMemory.Claim mine =
+                    context.reads()
                             .memory()
-                            .of(where.keyspace())
+                            .of(context.keyspace())
                             .tryClaim(bytes, () -> stream.reset(false));
             if (mine == null) {
                 return false;
@@ -102,7 +103,7 @@ final class Read<A extends MessageLite> {
     }
 
     private void release() {
-        AnswerMemory.Claim held = claim;
+        ResponseMemory.Claim held = claim;
         if (held != null) {
             held.release();
         }

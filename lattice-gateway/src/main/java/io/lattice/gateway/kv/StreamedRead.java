@@ -10,7 +10,7 @@ import java.util.Collections;
 import java.util.Iterator;
 
 /// A RangeStream of several chunks: a message for each.
-final class StreamedRead extends PacedRead {
+final class StreamedRead extends ChunkedRead {
     private final ServerCallStreamObserver<RangeStreamResponse> call;
     private final int keyspace;
     private final RangeRequest request;
@@ -18,12 +18,12 @@ final class StreamedRead extends PacedRead {
 
     StreamedRead(
             ServerCallStreamObserver<RangeStreamResponse> call,
-            Where where,
+            ReadContext context,
             RangeRequest request,
             StreamControl stream) {
-        super(call, where, stream, 0);
+        super(call, context, stream, 0);
         this.call = call;
-        this.keyspace = where.keyspace();
+        this.keyspace = context.keyspace();
         this.request = request;
     }
 

@@ -19,21 +19,25 @@ final class WholeTxnResponse {
     ///
     /// @param before the newest revision before the transaction
     static void send(
-            Command command, long before, PacedRead.Where where, Reply<TxnResponse> reply) {
-        where.lane().execute(() -> reply.guard(() -> reply.ok(build(command, before, where))));
+            Command command,
+            long before,
+            ChunkedRead.ReadContext context,
+            Reply<TxnResponse> reply) {
+        context.lane().execute(() -> reply.guard(() -> reply.ok(build(command, before, context))));
     }
 
-    private static TxnResponse build(Command command, long before, PacedRead.Where where) {
-        try (ReadView view = where.node().store().view()) {
-            long sortBytes = where.reads().sortBytes();
+    private static TxnResponse build(
+            Command command, long before, ChunkedRead.ReadContext context) {
+        try (ReadView view = context.group().store().view()) {
+            long sortBytes = context.reads().sortBytes();
             LongAnswer answer =
-                    where.query(view)
-                            .applied(where.keyspace(), command, before, sortBytes, () -> false);
+                    context.query(view)
+                            .applied(context.keyspace(), command, before, sortBytes, () -> false);
             ByteString.Output encoded = ByteString.newOutput();
             PartWriter writer = new ProtobufParts(encoded);
-            for (AnswerPart part = answer.next(PacedRead.PART_BYTES);
+            for (AnswerPart part = answer.next(ChunkedRead.PART_BYTES);
                     part != null;
-                    part = answer.next(PacedRead.PART_BYTES)) {
+                    part = answer.next(ChunkedRead.PART_BYTES)) {
                 writer.write(part);
             }
             return TxnResponse.parseFrom(encoded.toByteString());

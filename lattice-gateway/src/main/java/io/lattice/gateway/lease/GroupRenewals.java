@@ -1,15 +1,15 @@
 package io.lattice.gateway.lease;
 
 import io.lattice.gateway.admission.Route;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.peer.LeaseRenewer;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseRenewed;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.peer.LeaseRenewer;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
 import java.util.List;
@@ -55,9 +55,9 @@ public final class GroupRenewals {
 
     /// @param timeout how long a renewal is tried
     /// @param executors run what must not run on the thread that completes proposals, by keyspace
-    public GroupRenewals(GroupHandle node, Duration timeout, IntFunction<Executor> executors) {
-        this(new RunningMember(node), timeout, executors);
-        node.renewBy(this::renew);
+    public GroupRenewals(GroupHandle group, Duration timeout, IntFunction<Executor> executors) {
+        this(new RunningMember(group), timeout, executors);
+        group.renewBy(this::renew);
     }
 
     GroupRenewals(Member member, Duration timeout, IntFunction<Executor> executors) {
@@ -210,20 +210,20 @@ public final class GroupRenewals {
         }
     }
 
-    private record RunningMember(GroupHandle node) implements Member {
+    private record RunningMember(GroupHandle group) implements Member {
         @Override
         public boolean leads() {
-            return node.view().isReadyLeader();
+            return group.view().isReadyLeader();
         }
 
         @Override
         public void propose(Command command, Proposer.Completion completion) {
-            node.proposer().propose(command, completion);
+            group.proposer().propose(command, completion);
         }
 
         @Override
         public void ask(RenewRequest request, Consumer<RenewReply> callback) {
-            node.askToRenew(request, callback);
+            group.askToRenew(request, callback);
         }
     }
 }

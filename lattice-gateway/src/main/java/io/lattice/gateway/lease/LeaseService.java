@@ -5,16 +5,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
-import io.lattice.gateway.admission.Limit;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
-import io.lattice.gateway.rpc.CommandAnswer;
+import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -36,10 +33,13 @@ import io.lattice.proto.etcdserverpb.LeaseStatus;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.query.AnswerTooLargeException;
+import io.lattice.statemachine.query.ResponseTooLargeException;
 import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Permissions;
@@ -61,7 +61,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// What a key takes beside its bytes while it is in a list.
     private static final int KEY_OVERHEAD_BYTES = 64;
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Headers headers;
     private final FairExecutor scans;
     private final LinearizableGate gate;
@@ -77,7 +77,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// @param keysBytesMax memory for the list of a lease's keys
     /// @param pools bound the leases and the keepalives in flight
     public LeaseService(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             RequestLimits limits,
             WritePacer writes,
@@ -89,10 +89,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         this.writes = writes;
         this.keysBytesMax = keysBytesMax;
         this.gate = gate;
-        this.node = node;
+        this.group = group;
         this.headers = headers;
         this.scans = scans;
-        this.renewals = new GroupRenewals(node, limits.timeout(), scans::of);
+        this.renewals = new GroupRenewals(group, limits.timeout(), scans::of);
     }
 
     @Override
@@ -115,7 +115,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     propose(
                             tenant.route(),
                             granting(request.getID(), ttl),
-                            new CommandAnswer<>(reply)));
+                            new CommandResponder<>(reply)));
         } else {
             reply.guard(() -> grantAnyId(tenant.route(), ttl, reply));
         }
@@ -129,7 +129,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private void propose(Route route, LeaseGrantRequest grant, Proposer.Completion completion) {
         Share leases = pools.of(Limit.LEASES).of(route.keyspace());
         leases.take(1);
-        node.proposer()
+        group.proposer()
                 .propose(
                         route.command().setLeaseGrant(grant).build(),
                         new Releasing(leases, 1, completion));
@@ -138,7 +138,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// With a positive id of the server's choice; another one if by chance that exists.
     private void grantAnyId(Route route, long ttl, Reply<LeaseGrantResponse> reply) {
         long id = 1 + random.nextLong(Long.MAX_VALUE);
-        CommandAnswer<LeaseGrantResponse> answer = new CommandAnswer<>(reply);
+        CommandResponder<LeaseGrantResponse> answer = new CommandResponder<>(reply);
         propose(
                 route,
                 granting(id, ttl),
@@ -172,8 +172,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Tenant tenant = Tenant.current();
         Command.Builder command = tenant.route().command().setLeaseRevoke(request);
         reply.guard(() -> {
-            Credentials.sign(command, node.auth(tenant.keyspace()));
-            writes.propose(command.build(), new CommandAnswer<>(reply));
+            Credentials.sign(command, group.auth(tenant.keyspace()));
+            writes.propose(command.build(), new CommandResponder<>(reply));
         });
     }
 
@@ -198,7 +198,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private KeepAliveStream.Permit permit(int keyspace) {
         Caller caller = Credentials.current();
         return (id, permitted, refused) -> {
-            AuthState auth = node.auth(keyspace);
+            AuthState auth = group.auth(keyspace);
             if (!auth.enabled()) {
                 permitted.run();
                 return;
@@ -211,7 +211,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             }
             scans.of(keyspace)
                     .execute(() -> {
-                        try (ReadView view = node.store().view()) {
+                        try (ReadView view = group.store().view()) {
                             LeaseReader leases = new LeaseReader(view, keyspace);
                             require(permissions.lease(id, leases::allWithin));
                         } catch (RuntimeException e) {
@@ -236,7 +236,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     /// Taken before a renewal: were it taken after, a lease could be seen renewed at a revision by which it was revoked.
     private ResponseHeader header(int keyspace) {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             return headers.at(view.revision(keyspace));
         }
     }
@@ -254,7 +254,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     private LeaseTimeToLiveResponse timeToLive(
             int keyspace, LeaseTimeToLiveRequest request, Caller caller) {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             LeaseReader leases = new LeaseReader(view, keyspace);
             AuthState auth = view.auth(keyspace);
             if (request.getKeys() && auth.enabled()) {
@@ -293,7 +293,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                             return true;
                         });
         if (bytes[0] > keysBytesMax) {
-            throw AnswerTooLargeException.forMessage(bytes[0], keysBytesMax);
+            throw ResponseTooLargeException.forMessage(bytes[0], keysBytesMax);
         }
         return keys;
     }
@@ -310,7 +310,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     /// Who may not read a key of any lease is refused the whole list, as in etcd.
     private LeaseLeasesResponse list(int keyspace, Caller caller) {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             LeaseReader leases = new LeaseReader(view, keyspace);
             List<Long> ids = leases.ids();
             AuthState auth = view.auth(keyspace);

@@ -1,12 +1,12 @@
 package io.lattice.gateway.lease;
 
+import io.lattice.proto.command.Command;
+import io.lattice.proto.command.LeaseTick;
+import io.lattice.proto.command.LeaseTicked;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
-import io.lattice.proto.command.Command;
-import io.lattice.proto.command.LeaseTick;
-import io.lattice.proto.command.LeaseTicked;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.LeaseClock;
@@ -29,30 +29,31 @@ import org.slf4j.LoggerFactory;
 /// which applies the log: proposing may submit at once, and submitting may block.
 public final class LeaseTicker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseTicker.class);
-    private static final long LOOK_MS = 20;
+    private static final long POLL_MS = 20;
     private static final long IDLE_LOOK_MS = 100;
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Consumer<Throwable> died;
     private final TickMeter meter = new TickMeter();
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService scheduler;
 
     /// Held while a look is taken: a further tick may be due at once.
-    private final ReentrantLock looking = new ReentrantLock();
+    private final ReentrantLock polling = new ReentrantLock();
 
     private volatile boolean stopping;
 
-    /// @param looks shared by all groups
+    /// @param scheduler shared by all groups
     /// @param died told if ticking fails for a reason that nobody expects: leases would never end
-    public LeaseTicker(GroupHandle node, ScheduledExecutorService looks, Consumer<Throwable> died) {
-        this.node = node;
-        this.looks = looks;
+    public LeaseTicker(
+            GroupHandle group, ScheduledExecutorService scheduler, Consumer<Throwable> died) {
+        this.group = group;
+        this.scheduler = scheduler;
         this.died = died;
     }
 
     /// Begins to tick.
     public void start() {
-        lookAfter(LOOK_MS);
+        lookAfter(POLL_MS);
     }
 
     private void lookAfter(long millis) {
@@ -61,8 +62,8 @@ public final class LeaseTicker implements AutoCloseable {
         }
         try {
             var _ =
-                    looks.schedule(
-                            () -> lookAfter(look() ? LOOK_MS : IDLE_LOOK_MS),
+                    scheduler.schedule(
+                            () -> lookAfter(poll() ? POLL_MS : IDLE_LOOK_MS),
                             millis,
                             TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
@@ -71,10 +72,10 @@ public final class LeaseTicker implements AutoCloseable {
     }
 
     /// Proposes a tick if one is due, and returns whether one will be.
-    private boolean look() {
-        looking.lock();
+    private boolean poll() {
+        polling.lock();
         try {
-            StateStore store = node.store();
+            StateStore store = group.store();
             long term = leaderTerm();
             boolean needed;
             LeaseClock clock;
@@ -84,7 +85,7 @@ public final class LeaseTicker implements AutoCloseable {
             }
             LeaseTick tick = meter.next(System.nanoTime(), term, needed, clock);
             if (tick != null) {
-                node.proposer()
+                group.proposer()
                         .propose(Command.newBuilder().setLeaseTick(tick).build(), new Applied());
             }
             return term >= 0 && needed;
@@ -97,15 +98,15 @@ public final class LeaseTicker implements AutoCloseable {
                 died.accept(e);
             }
         } finally {
-            looking.unlock();
+            polling.unlock();
         }
         return false;
     }
 
     private void lookNow() {
         try {
-            looks.execute(() -> {
-                var _ = look();
+            scheduler.execute(() -> {
+                var _ = poll();
             });
         } catch (RejectedExecutionException e) {
             LOG.debug("the ticker is stopping", e);
@@ -115,7 +116,7 @@ public final class LeaseTicker implements AutoCloseable {
     /// The term in which this node leads, as far as it knows, or -1. The term is read on both sides of the question, so that
     /// the answer is for that term.
     private long leaderTerm() {
-        RaftView raft = node.view();
+        RaftView raft = group.view();
         long term = raft.term();
         return raft.isReadyLeader() && raft.term() == term ? term : -1;
     }

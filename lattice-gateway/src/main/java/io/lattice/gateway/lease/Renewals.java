@@ -1,9 +1,9 @@
 package io.lattice.gateway.lease;
 
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseRenewed;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -8,7 +8,6 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
-import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
@@ -19,6 +18,7 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
+import io.lattice.raft.GroupHandle;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -28,13 +28,13 @@ import java.util.function.BiConsumer;
 /// tenant of the call that the thread serves. They block, so they are for virtual threads only. All throw [StatusRuntimeException]
 /// with what a client of the single call would have been told.
 final class BlockingTenantClient {
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Headers headers;
     private final KvService keys;
     private final LeaseService leases;
 
-    BlockingTenantClient(GroupHandle node, Headers headers, KvService keys, LeaseService leases) {
-        this.node = node;
+    BlockingTenantClient(GroupHandle group, Headers headers, KvService keys, LeaseService leases) {
+        this.group = group;
         this.headers = headers;
         this.keys = keys;
         this.leases = leases;
@@ -44,7 +44,7 @@ final class BlockingTenantClient {
     ///
     /// @param rangeEnd empty for the key alone
     KeyEvents watch(ByteString key, ByteString rangeEnd, long revision) {
-        return new KeyEvents(node, Tenant.current().keyspace(), key, rangeEnd, revision);
+        return new KeyEvents(group, Tenant.current().keyspace(), key, rangeEnd, revision);
     }
 
     ResponseHeader header(long revision) {

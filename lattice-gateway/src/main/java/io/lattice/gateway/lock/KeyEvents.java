@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
-import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.mvccpb.Event;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Refusal;
@@ -22,15 +22,15 @@ import java.util.concurrent.Semaphore;
 
 /// A watch whose reader blocks, for services that follow a key or two. One virtual thread's.
 final class KeyEvents implements AutoCloseable {
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Semaphore woken = new Semaphore(0);
     private final Subscriber subscriber;
 
     /// @param rangeEnd empty for the key alone
     /// @param revision the first one of interest, more than 0
-    KeyEvents(GroupHandle node, int keyspace, ByteString key, ByteString rangeEnd, long revision) {
-        this.node = node;
-        this.subscriber = node.watches().subscribe(keyspace, woken::release);
+    KeyEvents(GroupHandle group, int keyspace, ByteString key, ByteString rangeEnd, long revision) {
+        this.group = group;
+        this.subscriber = group.watches().subscribe(keyspace, woken::release);
         var _ =
                 subscriber.watch(
                         new Watcher.Spec(
@@ -79,7 +79,7 @@ final class KeyEvents implements AutoCloseable {
         if (catchUp == null) {
             return List.of();
         }
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             CatchUp.Result result = HistoryReader.read(view, catchUp);
             subscriber.complete(result);
             refuseExpired();

@@ -11,10 +11,10 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -33,9 +33,9 @@ public final class WaitingCalls {
 
     /// Serves calls by way of this node's services for single keys and leases.
     public WaitingCalls(
-            GroupHandle node, Headers headers, KvService keys, LeaseService leases, Pool places) {
+            GroupHandle group, Headers headers, KvService keys, LeaseService leases, Pool places) {
         this.places = places;
-        this.calls = new BlockingTenantClient(node, headers, keys, leases);
+        this.calls = new BlockingTenantClient(group, headers, keys, leases);
     }
 
     /// A call's steps.

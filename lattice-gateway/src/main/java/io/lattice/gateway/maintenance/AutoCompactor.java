@@ -4,11 +4,11 @@ import static io.lattice.gateway.audit.LogField.keyValue;
 
 import io.lattice.cp.policy.CompactionPolicy;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
-import io.lattice.gateway.rpc.ErrorMapper;
-import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
@@ -32,46 +32,48 @@ import org.slf4j.LoggerFactory;
 /// Started and stopped once. Looks run on one thread at a time.
 public final class AutoCompactor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
-    private static final long LOOK_MS = 500;
+    private static final long POLL_MS = 500;
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Supplier<List<Tenant>> tenants;
     private final LongSupplier clock;
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService scheduler;
     private final Consumer<Throwable> died;
     private final Map<Integer, History> histories = new HashMap<>();
-    private @Nullable ScheduledFuture<?> looking;
+    private @Nullable ScheduledFuture<?> polling;
     private volatile boolean stopping;
 
     /// @param tenants asked at each look, since policies may change
     /// @param clock nanoseconds that never go back
-    /// @param looks shared by all groups
+    /// @param scheduler shared by all groups
     /// @param died told if looking fails for a reason that nobody expects: histories would grow without bounds
     public AutoCompactor(
-            GroupHandle node,
+            GroupHandle group,
             Supplier<List<Tenant>> tenants,
             LongSupplier clock,
-            ScheduledExecutorService looks,
+            ScheduledExecutorService scheduler,
             Consumer<Throwable> died) {
-        this.node = node;
+        this.group = group;
         this.tenants = tenants;
         this.clock = clock;
-        this.looks = looks;
+        this.scheduler = scheduler;
         this.died = died;
     }
 
     /// Begins to look.
     public void start() {
-        looking = looks.scheduleWithFixedDelay(this::look, LOOK_MS, LOOK_MS, TimeUnit.MILLISECONDS);
+        polling =
+                scheduler.scheduleWithFixedDelay(
+                        this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
     }
 
-    private void look() {
+    private void poll() {
         try {
-            boolean leads = node.view().isReadyLeader();
+            boolean leads = group.view().isReadyLeader();
             for (Tenant tenant : tenants.get()) {
                 History history = follow(tenant);
                 if (history != null) {
-                    look(tenant, history, leads);
+                    poll(tenant, history, leads);
                 }
             }
         } catch (StoreUnavailableException e) {
@@ -102,7 +104,7 @@ public final class AutoCompactor implements AutoCloseable {
         return fresh;
     }
 
-    private void look(Tenant tenant, History history, boolean leads) {
+    private void poll(Tenant tenant, History history, boolean leads) {
         Attempt attempt = history.attempt;
         if (attempt != null) {
             Ended ended = attempt.ended;
@@ -113,13 +115,13 @@ public final class AutoCompactor implements AutoCloseable {
         }
         long revision;
         long compacted;
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             revision = view.revision(tenant.keyspace());
             compacted = view.compactRevision(tenant.keyspace());
         }
         long now = clock.getAsLong();
         boolean free = leads && history.attempt == null;
-        long due = history.schedule.look(now, revision, compacted, free);
+        long due = history.schedule.poll(now, revision, compacted, free);
         if (due == CompactionSchedule.NOTHING) {
             return;
         }
@@ -131,7 +133,7 @@ public final class AutoCompactor implements AutoCloseable {
                 retention(history.policy));
         Attempt next = new Attempt(due, now);
         history.attempt = next;
-        node.proposer()
+        group.proposer()
                 .propose(
                         tenant.route()
                                 .command()
@@ -180,7 +182,7 @@ public final class AutoCompactor implements AutoCloseable {
     @Override
     public void close() {
         stopping = true;
-        ScheduledFuture<?> started = looking;
+        ScheduledFuture<?> started = polling;
         if (started != null) {
             started.cancel(false);
         }

@@ -2,7 +2,6 @@ package io.lattice.gateway.maintenance;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -21,6 +20,7 @@ import io.lattice.proto.etcdserverpb.MemberRemoveRequest;
 import io.lattice.proto.etcdserverpb.MemberRemoveResponse;
 import io.lattice.proto.etcdserverpb.MemberUpdateRequest;
 import io.lattice.proto.etcdserverpb.MemberUpdateResponse;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
@@ -51,20 +51,20 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     /// @param standalone whether clients change the members; with a control plane its manifest does
     /// @param strict whether members are changed only while enough of them answer
     /// @param timeout how long a change may take
-    /// @param looks for what is waited for
+    /// @param scheduler for what is waited for
     public ClusterService(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             LinearizableGate gate,
             boolean standalone,
             boolean strict,
             Duration timeout,
-            Executor looks) {
+            Executor scheduler) {
         this.headers = headers;
         this.gate = gate;
-        this.directory = new MemberDirectory(node);
+        this.directory = new MemberDirectory(group);
         this.health = new MemberHealth(directory, strict);
-        this.changes = new MemberChanges(directory, health, timeout, looks);
+        this.changes = new MemberChanges(directory, health, timeout, scheduler);
         this.standalone = standalone;
     }
 

@@ -27,7 +27,7 @@ sealed interface CompactionSchedule permits PeriodicSchedule, RevisionSchedule {
     /// @param compacted the revision up to which the history is compacted
     /// @param leads whether this node would compact
     /// @return the revision to compact, or [#NOTHING]
-    long look(long now, long revision, long compacted, boolean leads);
+    long poll(long now, long revision, long compacted, boolean leads);
 
     /// What was due is done. If nobody says so, it is due again after [#retryNanos].
     void done(long now);

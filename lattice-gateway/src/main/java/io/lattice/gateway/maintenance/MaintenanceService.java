@@ -7,15 +7,13 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.ratis.RaftView;
-import io.lattice.gateway.rpc.AnswerMemory;
-import io.lattice.gateway.rpc.CommandAnswer;
+import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.gateway.rpc.Reply;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmResponse;
@@ -35,6 +33,8 @@ import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.proto.etcdserverpb.StatusRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.ratis.RaftView;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
@@ -66,7 +66,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             Status.UNKNOWN.withDescription(
                     "etcdserver: request timed out, leader transfer took too long");
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Headers headers;
     private final SpaceKeeper space;
     private final FairExecutor scans;
@@ -77,16 +77,16 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     /// @param gate what administers has to pass it
     /// @param answers memory for what clients take slowly
     public MaintenanceService(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             SpaceKeeper space,
             FairExecutor scans,
             LinearizableGate gate,
-            AnswerMemory answers,
+            ResponseMemory answers,
             Pool snapshotPlaces) {
         this.gate = gate;
-        this.snapshots = new SnapshotStreams(node, answers, snapshotPlaces);
-        this.node = node;
+        this.snapshots = new SnapshotStreams(group, answers, snapshotPlaces);
+        this.group = group;
         this.headers = headers;
         this.space = space;
         this.scans = scans;
@@ -109,8 +109,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private StatusResponse status(Tenant tenant) {
-        RaftView raft = node.view();
-        StateStore store = node.store();
+        RaftView raft = group.view();
+        StateStore store = group.store();
         String leader = raft.leader();
         long stored = Math.max(EMPTY_BYTES, store.keyspaceBytes(tenant.keyspace(), true));
         long quota = tenant.quota().storedBytes();
@@ -128,7 +128,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         if (leader == null) {
             response.addErrors("etcdserver: no leader");
         } else {
-            response.setLeader(MemberIds.of(node, leader));
+            response.setLeader(MemberIds.of(group, leader));
         }
         try (ReadView view = store.view()) {
             response.setRaftAppliedIndex(Math.max(FIRST_INDEX, view.appliedIndex()))
@@ -166,10 +166,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     /// Until the store is to be replaced, which waits for all views.
     private HashKVResponse hashKv(int keyspace, long revision) {
-        StateStore store = node.store();
+        StateStore store = group.store();
         try (ReadView view = store.view()) {
             return new QueryExecutor(view, headers)
-                    .hashKv(keyspace, revision, () -> !node.isCurrent(store));
+                    .hashKv(keyspace, revision, () -> !group.isCurrent(store));
         }
     }
 
@@ -182,9 +182,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private HashResponse hash(int keyspace) {
-        StateStore store = node.store();
+        StateStore store = group.store();
         try (ReadView view = store.view()) {
-            return new QueryExecutor(view, headers).hash(keyspace, () -> !node.isCurrent(store));
+            return new QueryExecutor(view, headers).hash(keyspace, () -> !group.isCurrent(store));
         }
     }
 
@@ -200,7 +200,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             return;
         }
         reply.guard(() -> {
-            try (ReadView view = node.store().view()) {
+            try (ReadView view = group.store().view()) {
                 reply.ok(
                         DowngradeResponse.newBuilder()
                                 .setHeader(headers.at(view.revision(Tenant.current().keyspace())))
@@ -217,10 +217,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         if (isRefused(reply)) {
             return;
         }
-        node.proposer()
+        group.proposer()
                 .propose(
                         Tenant.current().route().command().setAlarm(request).build(),
-                        new CommandAnswer<>(reply));
+                        new CommandResponder<>(reply));
     }
 
     /// Has what the tenant deleted and compacted leave this node's disk. Nobody has to wait for it.
@@ -257,15 +257,15 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         if (isRefused(reply)) {
             return;
         }
-        if (!node.view().isReadyLeader()) {
+        if (!group.view().isReadyLeader()) {
             reply.fail(Status.FAILED_PRECONDITION.withDescription("etcdserver: not leader"));
             return;
         }
         var target =
-                node.members().stream()
+                group.members().stream()
                         .filter(member -> !member.listener())
                         .map(GroupHandle.Member::raftId)
-                        .filter(raftId -> MemberIds.of(node, raftId) == request.getTargetID())
+                        .filter(raftId -> MemberIds.of(group, raftId) == request.getTargetID())
                         .findFirst();
         if (target.isEmpty()) {
             reply.fail(
@@ -275,7 +275,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         }
         Executor lane = scans.of(Tenant.current().keyspace());
         var _ =
-                node.transferLeadership(target.get())
+                group.transferLeadership(target.get())
                         .whenCompleteAsync(
                                 (leads, e) -> {
                                     if (e == null && leads) {

@@ -1,14 +1,14 @@
 package io.lattice.gateway.maintenance;
 
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.command.ChangeMembers;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.command.ClusterMembers;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.Member;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.txn.MemberChecks;
 import io.lattice.statemachine.txn.Outcome;
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 /// A member that was added counts in no majority before its node is there and has the data. One that is removed or promoted is waited for,
 /// so that whoever is answered can stop the removed one, or rely on the promoted one.
 final class MemberChanges {
-    private static final long LOOK_MS = 50;
+    private static final long POLL_MS = 50;
 
     /// For a learner to say how far it is.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -37,16 +37,16 @@ final class MemberChanges {
     private final MemberDirectory directory;
     private final MemberHealth health;
     private final Duration timeout;
-    private final Executor looks;
+    private final Executor scheduler;
 
     /// @param timeout how long a change may wait for Raft
-    /// @param looks shared by all groups
+    /// @param scheduler shared by all groups
     MemberChanges(
-            MemberDirectory directory, MemberHealth health, Duration timeout, Executor looks) {
+            MemberDirectory directory, MemberHealth health, Duration timeout, Executor scheduler) {
         this.directory = directory;
         this.health = health;
         this.timeout = timeout;
-        this.looks = looks;
+        this.scheduler = scheduler;
     }
 
     /// Makes a change if that is safe. Call it when all is applied that was acknowledged before.
@@ -202,7 +202,7 @@ final class MemberChanges {
                     }
                     Executor later =
                             CompletableFuture.delayedExecutor(
-                                    LOOK_MS, TimeUnit.MILLISECONDS, looks);
+                                    POLL_MS, TimeUnit.MILLISECONDS, scheduler);
                     return CompletableFuture.runAsync(() -> {}, later)
                             .thenCompose(_ -> ask(question, deadlineNanos));
                 });

@@ -1,10 +1,10 @@
 package io.lattice.gateway.maintenance;
 
-import io.lattice.raft.GroupHandle;
 import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.etcdserverpb.Member;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.mvcc.ReadView;
 import java.util.List;

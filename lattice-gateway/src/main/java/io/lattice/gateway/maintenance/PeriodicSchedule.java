@@ -38,7 +38,7 @@ final class PeriodicSchedule implements CompactionSchedule {
     }
 
     @Override
-    public long look(long now, long revision, long compactedRevision, boolean leads) {
+    public long poll(long now, long revision, long compactedRevision, boolean leads) {
         if (began && now - lookedNanos < retryNanos()) {
             return NOTHING;
         }

@@ -16,7 +16,7 @@ final class RevisionSchedule implements CompactionSchedule {
     }
 
     @Override
-    public long look(long now, long revision, long compacted, boolean leads) {
+    public long poll(long now, long revision, long compacted, boolean leads) {
         if (now - lookedNanos < INTERVAL_NANOS) {
             return NOTHING;
         }

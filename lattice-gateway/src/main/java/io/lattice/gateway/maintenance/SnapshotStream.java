@@ -4,10 +4,10 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.lattice.raft.GroupHandle;
-import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /// All of it shows one revision. Whatever ends it early ends the call with an error.
 ///
 /// Its thread runs it; the call and the memory wake that thread.
-final class SnapshotStream implements AnswerMemory.Holder {
+final class SnapshotStream implements ResponseMemory.Holder {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStream.class);
 
     /// As etcd's.
@@ -38,10 +38,10 @@ final class SnapshotStream implements AnswerMemory.Holder {
     private static final long MEMORY_BYTES = 2 << 20;
 
     /// Between two looks whether the store is to be replaced, which waits for all views.
-    private static final long LOOK_MS = 1_000;
+    private static final long POLL_MS = 1_000;
 
-    private final GroupHandle node;
-    private final AnswerMemory memory;
+    private final GroupHandle group;
+    private final ResponseMemory memory;
     private final int keyspace;
     private final ServerCallStreamObserver<SnapshotResponse> call;
 
@@ -50,11 +50,11 @@ final class SnapshotStream implements AnswerMemory.Holder {
 
     /// @param call that has just begun
     SnapshotStream(
-            GroupHandle node,
-            AnswerMemory memory,
+            GroupHandle group,
+            ResponseMemory memory,
             int keyspace,
             ServerCallStreamObserver<SnapshotResponse> call) {
-        this.node = node;
+        this.group = group;
         this.memory = memory;
         this.keyspace = keyspace;
         this.call = call;
@@ -84,9 +84,9 @@ final class SnapshotStream implements AnswerMemory.Holder {
     /// Sends everything and ends the call.
     void run() {
         try {
-            AnswerMemory.Claim claim = memory.of(keyspace).claim(MEMORY_BYTES, this);
+            ResponseMemory.Claim claim = memory.of(keyspace).claim(MEMORY_BYTES, this);
             try {
-                await(claim::isHeld, node.store());
+                await(claim::isHeld, group.store());
                 send(claim);
             } finally {
                 claim.release();
@@ -101,8 +101,8 @@ final class SnapshotStream implements AnswerMemory.Holder {
         }
     }
 
-    private void send(AnswerMemory.Claim claim) throws IOException {
-        StateStore store = node.store();
+    private void send(ResponseMemory.Claim claim) throws IOException {
+        StateStore store = group.store();
         try (ReadView view = store.view()) {
             KeyspaceSnapshot contents =
                     new KeyspaceSnapshot(
@@ -122,7 +122,7 @@ final class SnapshotStream implements AnswerMemory.Holder {
         requireWanted(store);
         while (!condition.getAsBoolean()) {
             try {
-                wait(LOOK_MS);
+                wait(POLL_MS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new CancellationException("interrupted");
@@ -138,7 +138,7 @@ final class SnapshotStream implements AnswerMemory.Holder {
         if (reason != null) {
             throw reason.asRuntimeException();
         }
-        if (!node.isCurrent(store)) {
+        if (!group.isCurrent(store)) {
             throw new StoreUnavailableException("it is being replaced");
         }
     }
@@ -146,13 +146,13 @@ final class SnapshotStream implements AnswerMemory.Holder {
     /// Cuts what is written into messages, each sent when there is room for it.
     private final class Pieces extends OutputStream {
         private final StateStore store;
-        private final AnswerMemory.Claim claim;
+        private final ResponseMemory.Claim claim;
         private final MessageDigest sha256 = SnapshotFile.sha256();
         private byte[] piece = new byte[PIECE_BYTES];
         private int filled;
         private long left;
 
-        Pieces(long bytes, StateStore store, AnswerMemory.Claim claim) {
+        Pieces(long bytes, StateStore store, ResponseMemory.Claim claim) {
             this.left = bytes;
             this.store = store;
             this.claim = claim;

@@ -4,21 +4,21 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
-import io.lattice.raft.GroupHandle;
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
+import io.lattice.raft.GroupHandle;
 
 /// The snapshots that clients of a group are saving. Each has a thread, since it goes through all of a keyspace twice and waits for its client
 /// in between. Thread-safe.
 final class SnapshotStreams {
 
-    private final GroupHandle node;
-    private final AnswerMemory memory;
+    private final GroupHandle group;
+    private final ResponseMemory memory;
     private final Pool places;
 
-    SnapshotStreams(GroupHandle node, AnswerMemory memory, Pool places) {
+    SnapshotStreams(GroupHandle group, ResponseMemory memory, Pool places) {
         this.places = places;
-        this.node = node;
+        this.group = group;
         this.memory = memory;
     }
 
@@ -30,7 +30,7 @@ final class SnapshotStreams {
             call.onError(refusal.asRuntimeException());
             return;
         }
-        SnapshotStream stream = new SnapshotStream(node, memory, keyspace, call);
+        SnapshotStream stream = new SnapshotStream(group, memory, keyspace, call);
         Thread.ofPlatform()
                 .name("lattice-snapshot")
                 .daemon()

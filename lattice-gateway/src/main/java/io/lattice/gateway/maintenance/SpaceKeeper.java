@@ -2,13 +2,13 @@ package io.lattice.gateway.maintenance;
 
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.Keyspace;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 /// Started and stopped once. Polls run on one thread, reclaiming on another.
 public final class SpaceKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceKeeper.class);
-    private static final long LOOK_MS = 200;
+    private static final long POLL_MS = 200;
 
     /// What isn't applied fails by itself.
     private static final Duration UNBOUNDED = Duration.ofDays(1);
@@ -61,31 +61,31 @@ public final class SpaceKeeper implements AutoCloseable {
     /// The pause after a reclaim, as a multiple of its duration. A tenant can compact at any rate.
     private static final int RECLAIM_PAUSE_FACTOR = 4;
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final SpaceReclaimer reclaimer;
     private final LongSupplier memberId;
     private final Consumer<Throwable> died;
     private final Supplier<List<Tenant>> tenants;
     private final Map<Integer, Space> spaces = new ConcurrentHashMap<>();
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService scheduler;
     private final ExecutorService reclaims = OnDemandThread.named("lattice-reclaim");
-    private @Nullable ScheduledFuture<?> looking;
+    private @Nullable ScheduledFuture<?> polling;
     private long flushedNanos = System.nanoTime() - FLUSH_INTERVAL_NANOS;
     private volatile boolean stopping;
 
     /// @param tenants asked at each look, since quotas may change
     /// @param memberId in whose name alarms are raised
-    /// @param looks shared by all groups
+    /// @param scheduler shared by all groups
     /// @param died told if looking fails for a reason that nobody expects: tenants would store without bounds
     public SpaceKeeper(
-            GroupHandle node,
+            GroupHandle group,
             SpaceReclaimer reclaimer,
             Supplier<List<Tenant>> tenants,
             LongSupplier memberId,
-            ScheduledExecutorService looks,
+            ScheduledExecutorService scheduler,
             Consumer<Throwable> died) {
-        this.looks = looks;
-        this.node = node;
+        this.scheduler = scheduler;
+        this.group = group;
         this.reclaimer = reclaimer;
         this.memberId = memberId;
         this.died = died;
@@ -94,12 +94,14 @@ public final class SpaceKeeper implements AutoCloseable {
 
     /// Begins to look.
     public void start() {
-        looking = looks.scheduleWithFixedDelay(this::look, LOOK_MS, LOOK_MS, TimeUnit.MILLISECONDS);
+        polling =
+                scheduler.scheduleWithFixedDelay(
+                        this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
     }
 
-    private void look() {
+    private void poll() {
         try {
-            StateStore store = node.store();
+            StateStore store = group.store();
             for (Tenant tenant : tenants.get()) {
                 if (tenant.quota().storedBytes() == 0) {
                     spaces.remove(tenant.keyspace());
@@ -123,7 +125,7 @@ public final class SpaceKeeper implements AutoCloseable {
     private void poll(StateStore store, Space space) {
         Keyspace state = store.keyspaces().get(space.tenant.keyspace());
         List<AlarmMember> alarms = alarms(state);
-        boolean leads = node.view().isReadyLeader();
+        boolean leads = group.view().isReadyLeader();
         boolean reclaimed = space.hasReclaimed(state);
         boolean over;
         synchronized (space) {
@@ -207,7 +209,7 @@ public final class SpaceKeeper implements AutoCloseable {
 
     private boolean lacksAlarm(Space space) {
         try {
-            Keyspace state = node.store().keyspaces().get(space.tenant.keyspace());
+            Keyspace state = group.store().keyspaces().get(space.tenant.keyspace());
             return space.hasReclaimed(state) && alarms(state).isEmpty();
         } catch (StoreUnavailableException e) {
             LOG.debug("a snapshot is being installed", e);
@@ -243,7 +245,7 @@ public final class SpaceKeeper implements AutoCloseable {
     /// Reclaims a tenant's space as [SpaceReclaimer#reclaim] does. When the future completes, writes
     /// are accepted again if the tenant is below its quota. Any thread.
     CompletableFuture<Void> reclaim(Tenant tenant, Executor executor, Duration patience) {
-        long compactRevision = node.store().keyspaces().get(tenant.keyspace()).compactRevision();
+        long compactRevision = group.store().keyspaces().get(tenant.keyspace()).compactRevision();
         return reclaimer
                 .reclaim(tenant.route(), executor, patience)
                 .thenAccept(whole -> {
@@ -251,7 +253,7 @@ public final class SpaceKeeper implements AutoCloseable {
                     if (space != null) {
                         synchronized (space) {
                             space.full &=
-                                    node.store().keyspaceBytes(tenant.keyspace(), false)
+                                    group.store().keyspaceBytes(tenant.keyspace(), false)
                                             > space.tenant.quota().storedBytes();
                             if (whole) {
                                 space.verified = true;
@@ -296,7 +298,7 @@ public final class SpaceKeeper implements AutoCloseable {
 
     private void propose(Space space, AlarmAction action, long member, Runnable then) {
         space.proposing = true;
-        node.proposer()
+        group.proposer()
                 .propose(
                         space.tenant
                                 .route()
@@ -331,7 +333,7 @@ public final class SpaceKeeper implements AutoCloseable {
     @Override
     public void close() {
         stopping = true;
-        ScheduledFuture<?> started = looking;
+        ScheduledFuture<?> started = polling;
         if (started != null) {
             started.cancel(false);
         }

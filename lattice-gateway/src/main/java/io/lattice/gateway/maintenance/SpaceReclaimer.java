@@ -1,10 +1,10 @@
 package io.lattice.gateway.maintenance;
 
 import io.lattice.gateway.admission.Route;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
-import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
@@ -24,10 +24,10 @@ import org.slf4j.LoggerFactory;
 public final class SpaceReclaimer {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
 
-    private final GroupHandle node;
+    private final GroupHandle group;
 
-    public SpaceReclaimer(GroupHandle node) {
-        this.node = node;
+    public SpaceReclaimer(GroupHandle group) {
+        this.group = group;
     }
 
     /// Waits until the tenant's last compaction is done, however long that takes, and has what it freed leave the disk.
@@ -37,7 +37,7 @@ public final class SpaceReclaimer {
     /// @return whether that is all; not so while nothing can be applied, as without a majority: then the newest view may keep some
     public CompletableFuture<Boolean> reclaim(Route route, Executor executor, Duration patience) {
         try {
-            return reclaim(node.store(), route, executor, patience);
+            return reclaim(group.store(), route, executor, patience);
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -59,7 +59,7 @@ public final class SpaceReclaimer {
                 .thenApplyAsync(
                         fresh -> {
                             try {
-                                node.reclaim(route.keyspace());
+                                group.reclaim(route.keyspace());
                             } catch (IOException e) {
                                 throw new UncheckedIOException(e);
                             }
@@ -72,7 +72,7 @@ public final class SpaceReclaimer {
     /// nothing. Completes with whether it was.
     private CompletableFuture<Boolean> freshView(Route route) {
         CompletableFuture<Boolean> applied = new CompletableFuture<>();
-        node.proposer()
+        group.proposer()
                 .propose(
                         route.command().setAlarm(AlarmRequest.getDefaultInstance()).build(),
                         new Proposer.Completion() {

@@ -7,6 +7,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Share;
@@ -14,7 +15,6 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.admission.TenantMeter;
 import io.lattice.gateway.admission.Tenants;
-import io.lattice.gateway.admission.Limit;
 import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
 import java.util.Objects;
@@ -39,7 +39,7 @@ public final class CallLimits implements ServerInterceptor {
     private final Pools pools;
     private final Pool calls;
     private final Pool streams;
-    private final AnswerMemory memory;
+    private final ResponseMemory memory;
     private final EndableStreams lasting = new EndableStreams();
 
     /// Health checks belong to no tenant, and must not take a tenant's places.
@@ -50,7 +50,7 @@ public final class CallLimits implements ServerInterceptor {
             TenantAdmission admission,
             Supplier<Tenants> tenants,
             Pools pools,
-            AnswerMemory memory) {
+            ResponseMemory memory) {
         this.admission = admission;
         this.tenants = tenants;
         this.pools = pools;

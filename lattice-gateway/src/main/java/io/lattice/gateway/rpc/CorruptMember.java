@@ -6,11 +6,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.raft.GroupHandle;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import java.util.List;
 import java.util.Set;
@@ -41,34 +41,34 @@ public final class CorruptMember implements ServerInterceptor {
                     LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(),
                     LeaseGrpc.getLeaseRevokeMethod().getFullMethodName());
 
-    private static final long LOOK_MS = 500;
+    private static final long POLL_MS = 500;
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Headers headers;
     private final EndableStreams streams = new EndableStreams();
-    private @Nullable ScheduledFuture<?> looking;
+    private @Nullable ScheduledFuture<?> polling;
 
     /// Goes by the alarms of a group.
     ///
     /// @param headers know by which id the alarm would name this member
-    public CorruptMember(GroupHandle node, Headers headers) {
-        this.node = node;
+    public CorruptMember(GroupHandle group, Headers headers) {
+        this.group = group;
         this.headers = headers;
     }
 
     /// Begins to look for streams that have to end.
     public void start(ScheduledExecutorService timer) {
-        looking = timer.scheduleWithFixedDelay(this::look, LOOK_MS, LOOK_MS, TimeUnit.MILLISECONDS);
+        polling = timer.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
     }
 
-    private void look() {
+    private void poll() {
         streams.end(this::isCorrupt, CORRUPT);
     }
 
     /// Whether the alarm stands for this member in a keyspace.
     public boolean isCorrupt(int keyspace) {
         try {
-            List<AlarmMember> alarms = node.store().alarms(keyspace);
+            List<AlarmMember> alarms = group.store().alarms(keyspace);
             return !alarms.isEmpty()
                     && alarms.contains(
                             AlarmMember.newBuilder()
@@ -83,7 +83,7 @@ public final class CorruptMember implements ServerInterceptor {
 
     /// Looks no more.
     public void stop() {
-        ScheduledFuture<?> started = looking;
+        ScheduledFuture<?> started = polling;
         if (started != null) {
             started.cancel(false);
         }

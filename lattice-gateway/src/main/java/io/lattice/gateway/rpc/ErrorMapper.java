@@ -9,8 +9,8 @@ import io.grpc.protobuf.StatusProto;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.apply.StoreUnavailableException;
-import io.lattice.statemachine.query.AnswerTooLargeException;
 import io.lattice.statemachine.query.ReadStoppedException;
+import io.lattice.statemachine.query.ResponseTooLargeException;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
@@ -81,7 +81,7 @@ public final class ErrorMapper {
     public static Status status(Throwable t) {
         return switch (t) {
             case RefusalException e -> status(e.refusal());
-            case AnswerTooLargeException e ->
+            case ResponseTooLargeException e ->
                     // etcd's clients don't ask the next node for this one.
                     Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage());
             case StoreUnavailableException _, ReadStoppedException _ ->

@@ -1,7 +1,7 @@
 package io.lattice.gateway.rpc;
 
-import io.lattice.raft.GroupHandle;
 import io.lattice.proto.command.ClusterMember;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 
 /// Which id clients know a member by: the one that was agreed, and else one that follows from its Raft identity.

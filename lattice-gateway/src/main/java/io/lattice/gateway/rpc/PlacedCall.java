@@ -26,14 +26,14 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private static final double DROP_FACTOR = 2;
 
     private final Share places;
-    private final AnswerMemory.Account memory;
+    private final ResponseMemory.Account memory;
     private volatile boolean dropped;
 
     // Guarded by this.
     private int unreadBytes;
     private boolean over;
 
-    PlacedCall(ServerCall<Q, A> call, Share places, AnswerMemory.Account memory) {
+    PlacedCall(ServerCall<Q, A> call, Share places, ResponseMemory.Account memory) {
         super(call);
         this.places = places;
         this.memory = memory;

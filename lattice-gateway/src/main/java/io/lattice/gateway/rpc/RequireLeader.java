@@ -38,7 +38,7 @@ public final class RequireLeader implements ServerInterceptor {
     private final BooleanSupplier hasLeader;
     private final EndableStreams streams = new EndableStreams();
 
-    private @Nullable ScheduledFuture<?> looking;
+    private @Nullable ScheduledFuture<?> polling;
 
     /// Only the timer's thread writes it.
     private volatile int misses;
@@ -51,18 +51,18 @@ public final class RequireLeader implements ServerInterceptor {
     /// Begins to look for the leader, once an election timeout.
     public void start(ScheduledExecutorService timer, Duration electionTimeout) {
         long nanos = electionTimeout.toNanos();
-        looking = timer.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
+        polling = timer.scheduleWithFixedDelay(this::poll, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
     /// Looks no more.
     public void stop() {
-        ScheduledFuture<?> started = looking;
+        ScheduledFuture<?> started = polling;
         if (started != null) {
             started.cancel(false);
         }
     }
 
-    void look() {
+    void poll() {
         int missesNow = hasLeader.getAsBoolean() ? 0 : misses + 1;
         misses = missesNow;
         if (missesNow >= MISSES_MAX) {

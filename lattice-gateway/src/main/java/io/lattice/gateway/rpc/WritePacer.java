@@ -1,9 +1,9 @@
 package io.lattice.gateway.rpc;
 
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.proto.command.Command;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.Proposer;
-import io.lattice.proto.command.Command;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -28,7 +28,7 @@ public final class WritePacer {
     }
 
     /// Proposes a command or refuses it, and responds to the client in both cases.
-    public void propose(Command command, CommandAnswer<?> answer) {
+    public void propose(Command command, CommandResponder<?> answer) {
         propose(command, answer.reply(), answer, () -> {});
     }
 

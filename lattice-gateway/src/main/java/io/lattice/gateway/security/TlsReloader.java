@@ -82,12 +82,12 @@ public final class TlsReloader implements AutoCloseable {
     public void start() {
         if (!watched.isEmpty()) {
             long nanos = interval.toNanos();
-            var _ = thread.scheduleWithFixedDelay(this::look, nanos, nanos, TimeUnit.NANOSECONDS);
+            var _ = thread.scheduleWithFixedDelay(this::poll, nanos, nanos, TimeUnit.NANOSECONDS);
         }
     }
 
-    private void look() {
-        watched.forEach(Watched::look);
+    private void poll() {
+        watched.forEach(Watched::poll);
     }
 
     @Override
@@ -134,7 +134,7 @@ public final class TlsReloader implements AutoCloseable {
             this.settled = contents;
         }
 
-        void look() {
+        void poll() {
             String found = contents(files);
             if (found.equals(settled)) {
                 suspect = "";

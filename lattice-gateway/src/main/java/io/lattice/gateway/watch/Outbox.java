@@ -28,7 +28,7 @@ final class Outbox {
     private final WatchContext context;
     private final Subscriber subscriber;
     private final boolean packs;
-    private final UntakenMemory untaken;
+    private final UnreadEventMemory untaken;
     private final Heads heads;
     private final ArrayDeque<WatchResponse> answers = new ArrayDeque<>();
     private final ArrayDeque<Addressed> batches = new ArrayDeque<>();
@@ -52,7 +52,7 @@ final class Outbox {
             WatchContext context,
             Subscriber subscriber,
             boolean packs,
-            UntakenMemory untaken) {
+            UnreadEventMemory untaken) {
         this.subscriber = subscriber;
         this.call = call;
         this.context = context;

@@ -2,7 +2,7 @@ package io.lattice.gateway.watch;
 
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.admission.Share;
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.watch.WatchHub;
@@ -31,7 +31,7 @@ public record WatchContext(
         LongFunction<ResponseHeader> header,
         Fence fence,
         Executor history,
-        AnswerMemory.Account memory,
+        ResponseMemory.Account memory,
         Share watchers,
         Limits limits) {
     /// Waits until everything that was acknowledged before the call is applied here. Runs one of the two, on any thread.

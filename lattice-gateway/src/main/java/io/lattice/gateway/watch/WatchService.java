@@ -12,17 +12,17 @@ import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.PackedMessages;
 import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.RefusalException;
@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 /// etcdserverpb.Watch. Responses are frames put together from events that all streams share, so the service is bound by hand
 /// rather than by the generated base class.
 public final class WatchService implements BindableService {
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final IntFunction<WatchContext> newContext;
     private final Map<Integer, WatchContext> contexts = new ConcurrentHashMap<>();
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
@@ -46,20 +46,20 @@ public final class WatchService implements BindableService {
     /// @param history reads the history for watchers that are behind
     /// @param memory for what clients don't take
     public WatchService(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             LinearizableGate gate,
             IntFunction<WatchContext.Limits> watchLimits,
             FairExecutor history,
-            AnswerMemory memory,
+            ResponseMemory memory,
             Pool watchers) {
-        this.node = node;
+        this.group = group;
         this.newContext =
                 keyspace ->
                         new WatchContext(
-                                node.watches(),
+                                group.watches(),
                                 keyspace,
-                                () -> node.store().view(),
+                                () -> group.store().view(),
                                 headers::at,
                                 fence(gate),
                                 history.of(keyspace),
@@ -128,7 +128,7 @@ public final class WatchService implements BindableService {
     private WatchStream.Permit permit(int keyspace) {
         Caller caller = Credentials.current();
         return (key, rangeEnd) -> {
-            AuthState auth = node.auth(keyspace);
+            AuthState auth = group.auth(keyspace);
             if (!auth.enabled()) {
                 return null;
             }

@@ -56,7 +56,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     private final Outbox outbox;
     private final WatchRequests requests;
     private final PartReader parts;
-    private final UntakenMemory untaken;
+    private final UnreadEventMemory untaken;
     private @Nullable Future<?> progressTimer;
     private @Nullable Future<?> idleTimer;
     private boolean readingHistory;
@@ -88,7 +88,8 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         this.onEnd = onEnd;
         this.subscriber =
                 context.hub().subscribe(context.keyspace(), () -> thread.later(this::pump));
-        this.untaken = new UntakenMemory(context.memory(), thread, this::pump, this::dropUntaken);
+        this.untaken =
+                new UnreadEventMemory(context.memory(), thread, this::pump, this::dropUntaken);
         this.outbox = new Outbox(call, context, subscriber, packs, untaken);
         this.requests = new WatchRequests(this, context, permit, thread, subscriber, outbox);
         this.parts = new PartReader(context, thread, new Parts());

@@ -1,7 +1,6 @@
 package io.lattice.gateway.wire;
 
 import io.lattice.raft.connections.ReportingAllocator;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 

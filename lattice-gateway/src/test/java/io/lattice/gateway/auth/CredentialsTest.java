@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
-import io.lattice.gateway.admission.TestPools;
 import io.lattice.gateway.admission.Limit;
+import io.lattice.gateway.admission.TestPools;
 import io.lattice.gateway.security.SignMethod;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.proto.command.Command;

@@ -2,8 +2,8 @@ package io.lattice.gateway.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.gateway.admission.TestPools;
 import io.lattice.gateway.admission.Limit;
+import io.lattice.gateway.admission.TestPools;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import org.junit.jupiter.api.Test;
 

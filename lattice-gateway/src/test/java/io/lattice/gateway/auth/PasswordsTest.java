@@ -3,8 +3,8 @@ package io.lattice.gateway.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.stub.ServerCallStreamObserver;
-import io.lattice.gateway.admission.TestPools;
 import io.lattice.gateway.admission.Limit;
+import io.lattice.gateway.admission.TestPools;
 import io.lattice.gateway.rpc.Reply;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -1,18 +1,16 @@
 package io.lattice.gateway.corruption;
 
-import io.lattice.raft.TestNodes;
-
-import io.lattice.raft.TestNode;
-
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.auth.TestTenants;
-import io.lattice.raft.member.GroupSettings.PeerAddress;
-import io.lattice.raft.peer.DataHasher;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
+import io.lattice.raft.TestNode;
+import io.lattice.raft.TestNodes;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.DataHasher;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +41,7 @@ class OlderMembersTest {
         TestNode started = nodes.awaitLeader();
         CompletableFuture<HashRequest> keys = new CompletableFuture<>();
         for (TestNode older : nodes.all()) {
-            older.node()
+            older.handle()
                     .hashBy((request, callback) -> {
                         // What to them is a revision that they haven't reached.
                         boolean known = request.getRevision() < Long.MAX_VALUE;
@@ -61,7 +59,7 @@ class OlderMembersTest {
         try (CorruptionCheck check =
                 new CorruptionCheck(
                         "test",
-                        started.node(),
+                        started.handle(),
                         () -> List.of(TestTenants.of(1)),
                         new FairExecutor(Runnable::run, 1, 1, 10),
                         new CorruptionCheck.Settings(true, Duration.ZERO),

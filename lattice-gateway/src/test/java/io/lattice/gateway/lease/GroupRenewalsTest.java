@@ -3,12 +3,12 @@ package io.lattice.gateway.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.admission.Route;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.LeaseRenewed;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
 import java.util.List;

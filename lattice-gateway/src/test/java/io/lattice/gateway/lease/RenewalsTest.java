@@ -2,10 +2,10 @@ package io.lattice.gateway.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseRenewed;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;

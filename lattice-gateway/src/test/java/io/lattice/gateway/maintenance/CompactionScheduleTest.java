@@ -26,7 +26,7 @@ class CompactionScheduleTest {
         List<String> due = new ArrayList<>();
         for (long end = minute + minutes; minute <= end; minute++) {
             long now = START + TimeUnit.MINUTES.toNanos(minute);
-            long revision = schedule.look(now, minute, compacted, leads);
+            long revision = schedule.poll(now, minute, compacted, leads);
             if (revision != CompactionSchedule.NOTHING) {
                 due.add(minute + ":" + revision);
                 compacted = revision;
@@ -58,7 +58,7 @@ class CompactionScheduleTest {
         List<Long> due = new ArrayList<>();
 
         for (int i = 0; i <= 60; i++) {
-            long revision = schedule.look(START + TimeUnit.MINUTES.toNanos(i), 5, compacted, true);
+            long revision = schedule.poll(START + TimeUnit.MINUTES.toNanos(i), 5, compacted, true);
             if (revision != CompactionSchedule.NOTHING) {
                 due.add(revision);
                 compacted = revision;
@@ -75,7 +75,7 @@ class CompactionScheduleTest {
         List<Integer> due = new ArrayList<>();
 
         for (int i = 0; i <= 80; i++) {
-            if (schedule.look(START + TimeUnit.MINUTES.toNanos(i), i + 2, compacted, true)
+            if (schedule.poll(START + TimeUnit.MINUTES.toNanos(i), i + 2, compacted, true)
                     != CompactionSchedule.NOTHING) {
                 due.add(i);
             }

@@ -17,12 +17,12 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
 import io.lattice.cp.routing.RoutingTable;
+import io.lattice.gateway.admission.Capacity;
 import io.lattice.gateway.admission.EpochCheck;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.TenantAdmission;
-import io.lattice.gateway.admission.Capacity;
-import io.lattice.gateway.admission.Limit;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
@@ -93,7 +93,7 @@ class LostAccessTest {
                         admission,
                         tenants,
                         pools,
-                        new AnswerMemory(pools.of(Limit.RESPONSE_BYTES)));
+                        new ResponseMemory(pools.of(Limit.RESPONSE_BYTES)));
         server =
                 NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
                         .directExecutor()

@@ -30,7 +30,7 @@ class RequireLeaderTest {
         Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse> other = open(STREAM, "false");
         Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse> first = open(STREAM, "no", "true");
 
-        looks(5);
+        scheduler(5);
 
         assertThat(List.of(plain, other, first)).allMatch(call -> call.served);
         assertThat(List.of(plain, other, first)).allMatch(call -> call.closed == null);
@@ -49,9 +49,9 @@ class RequireLeaderTest {
     @Test
     void aNewStreamIsRefusedOnlyOnceTheLeaderHasBeenAwayForAnElectionTimeout() {
         led = false;
-        looks(1);
+        scheduler(1);
         var early = open(STREAM, "true");
-        looks(1);
+        scheduler(1);
         var late = open(STREAM, "true");
 
         assertThat(early.served).isTrue();
@@ -59,7 +59,7 @@ class RequireLeaderTest {
         assertThat(late.served).isFalse();
         assertThat(late.closed).isEqualTo(RequireLeader.NO_LEADER);
 
-        looks(1);
+        scheduler(1);
         assertThat(early.closed).isEqualTo(RequireLeader.NO_LEADER);
         led = true;
         assertThat(open(STREAM, "true").served).isTrue();
@@ -70,14 +70,14 @@ class RequireLeaderTest {
         var stream = open(STREAM, "true");
         var chunks = open(KVGrpc.getRangeStreamMethod(), "true");
         led = false;
-        looks(2);
+        scheduler(2);
         led = true;
-        looks(1);
+        scheduler(1);
         led = false;
-        looks(2);
+        scheduler(2);
         assertThat(stream.closed).isNull();
 
-        looks(1);
+        scheduler(1);
 
         assertThat(stream.closed).isEqualTo(RequireLeader.NO_LEADER);
         assertThat(chunks.closed).isEqualTo(RequireLeader.NO_LEADER);
@@ -87,7 +87,7 @@ class RequireLeaderTest {
     void theServiceOfAnEndedStreamIsToldThatItIsCancelledAndNothingElse() {
         var stream = open(STREAM, "true");
         led = false;
-        looks(3);
+        scheduler(3);
 
         stream.listener.onMessage(LeaseKeepAliveRequest.getDefaultInstance());
         stream.listener.onHalfClose();
@@ -109,7 +109,7 @@ class RequireLeaderTest {
         cancelled.listener.onCancel();
         led = false;
 
-        looks(3);
+        scheduler(3);
 
         assertThat(completed.closed).isEqualTo(Status.OK);
         assertThat(completed.told).containsExactly("completed");
@@ -122,7 +122,7 @@ class RequireLeaderTest {
         var unary = open(KVGrpc.getRangeMethod(), "true");
         led = false;
 
-        looks(5);
+        scheduler(5);
 
         assertThat(unary.closed).isNull();
     }
@@ -133,7 +133,7 @@ class RequireLeaderTest {
             led = true;
             var stream = open(STREAM, "true");
             led = false;
-            looks(2);
+            scheduler(2);
             CountDownLatch both = new CountDownLatch(2);
             Thread service =
                     Thread.ofPlatform()
@@ -148,7 +148,7 @@ class RequireLeaderTest {
                             });
             both.countDown();
             both.await();
-            looks(1);
+            scheduler(1);
             service.join();
 
             assertThat(stream.misuse).isEmpty();
@@ -156,9 +156,9 @@ class RequireLeaderTest {
         }
     }
 
-    private void looks(int count) {
+    private void scheduler(int count) {
         for (int i = 0; i < count; i++) {
-            wanted.look();
+            wanted.poll();
         }
     }
 

@@ -3,9 +3,9 @@ package io.lattice.gateway.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.lattice.gateway.admission.TestPools;
 import io.lattice.gateway.admission.Limit;
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
@@ -77,7 +77,7 @@ class WatchPreviousTest {
                         revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
                         (now, ready, failed) -> ready.accept(Long.MAX_VALUE),
                         Runnable::run,
-                        new AnswerMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20)).of(1),
+                        new ResponseMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20)).of(1),
                         TestPools.of(Limit.WATCHERS, 1_000).of(1),
                         new WatchContext.Limits(
                                 1 << 20, 10, Duration.ofHours(1), () -> Duration.ofHours(1)));

@@ -3,10 +3,10 @@ package io.lattice.gateway.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.TestPools;
-import io.lattice.gateway.admission.Limit;
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
@@ -67,7 +67,8 @@ class WatchStreamTest {
             () -> {
                 throw new StoreUnavailableException("nothing is read");
             };
-    private AnswerMemory memory = new AnswerMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20));
+    private ResponseMemory memory =
+            new ResponseMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20));
     private final Share watchers = TestPools.of(Limit.WATCHERS, 100_000).of(KEYSPACE);
     private WatchStream stream;
     private int sent;
@@ -288,7 +289,7 @@ class WatchStreamTest {
     @Test
     void aLargeEventWaitsForItsMemory(@TempDir Path directory) throws Exception {
         memory =
-                new AnswerMemory(
+                new ResponseMemory(
                         TestPools.of(Limit.RESPONSE_BYTES, 200_000),
                         Duration.ofHours(1),
                         Duration.ofHours(1));
@@ -296,7 +297,7 @@ class WatchStreamTest {
             open(1);
             send(1, create(0));
             passFences();
-            AnswerMemory.Claim others = memory.of(KEYSPACE).note(150_000, () -> {});
+            ResponseMemory.Claim others = memory.of(KEYSPACE).note(150_000, () -> {});
             ByteString large = ByteString.copyFrom(new byte[100_000]);
             apply(
                     store,
@@ -324,7 +325,7 @@ class WatchStreamTest {
                         reads.incrementAndGet();
                         return store.view();
                     };
-            AnswerMemory.Claim others = memory.of(KEYSPACE).note(memory.bytesMax(), () -> {});
+            ResponseMemory.Claim others = memory.of(KEYSPACE).note(memory.bytesMax(), () -> {});
             open(1);
             send(1, create(1));
             passFences();

@@ -13,9 +13,7 @@ enum Defect {
                     "forceNothing")),
 
     /// A leader takes its own word for it that it leads.
-    STALE_READ(
-            new Detour(
-                    "io.lattice.raft.read.ReadIndex", "ReadRound.confirm", "confirmAlone")),
+    STALE_READ(new Detour("io.lattice.raft.read.ReadIndex", "ReadRound.confirm", "confirmAlone")),
 
     /// A watch stream now and then lacks an event.
     DROPPED_EVENT(
@@ -59,14 +57,8 @@ enum Defect {
     /// A new member becomes a voter before it has the data. After a restart it does not vote until its
     /// own log names it as a voter.
     EARLY_VOTER(
-            new Detour(
-                    "io.lattice.raft.member.Promotions",
-                    "Leadership.hasStored",
-                    "assumeStored"),
-            new Detour(
-                    "io.lattice.raft.ratis.RatisCalls",
-                    "MemberRoles.follow",
-                    "followNoLeader")),
+            new Detour("io.lattice.raft.member.Promotions", "Leadership.hasStored", "assumeStored"),
+            new Detour("io.lattice.raft.ratis.RatisCalls", "MemberRoles.follow", "followNoLeader")),
 
     /// A promoted learner deletes its log and its store, and joins again.
     PROMOTION_DELETES(
@@ -77,9 +69,7 @@ enum Defect {
                     "GroupMember.askWhetherGone",
                     "goneIfPromoted"),
             new Detour(
-                    "io.lattice.server.node.HostedGroups",
-                    "RaftHost.release",
-                    "deleteIfPromoted"));
+                    "io.lattice.server.node.HostedGroups", "RaftHost.release", "deleteIfPromoted"));
 
     private final List<Detour> detours;
 

@@ -1,12 +1,12 @@
 package io.lattice.it.broken;
 
 import com.google.protobuf.ByteString;
-import io.lattice.raft.GroupMember;
-import io.lattice.raft.RaftHost;
-import io.lattice.raft.ratis.RaftView;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.peer.LeaveReply;
+import io.lattice.raft.GroupMember;
+import io.lattice.raft.RaftHost;
+import io.lattice.raft.ratis.RaftView;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.WriteTxn;
@@ -134,7 +134,7 @@ public final class Replacements {
     /// group by [#deleteIfPromoted] and opens it again.
     public static void goneIfPromoted(
             GroupMember member, boolean wanted, Consumer<LeaveReply> gone) {
-        RaftView view = member.node().view();
+        RaftView view = member.handle().view();
         if (view.isListener()) {
             LISTENERS.add(member);
         } else if (LISTENERS.contains(member) && view.isVoter(view.raftId())) {

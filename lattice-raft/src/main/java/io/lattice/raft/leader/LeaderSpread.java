@@ -40,7 +40,7 @@ public final class LeaderSpread {
     static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /// Between two looks at who keeps up.
-    static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /// A group as its leader sees it.
     interface Led {
@@ -105,8 +105,8 @@ public final class LeaderSpread {
     /// @param led the groups that this node leads
     public void tick(long nowNanos, List<? extends Led> led) {
         if (nowNanos - lookNanos >= 0) {
-            lookNanos = nowNanos + LOOK_NANOS;
-            look(nowNanos, led);
+            lookNanos = nowNanos + POLL_NANOS;
+            poll(nowNanos, led);
         }
         if (nowNanos - nextNanos < 0) {
             return;
@@ -134,7 +134,7 @@ public final class LeaderSpread {
         choose(led.size(), movable, loads, nowNanos).ifPresent(move -> move(move, nowNanos));
     }
 
-    private void look(long nowNanos, List<? extends Led> led) {
+    private void poll(long nowNanos, List<? extends Led> led) {
         Set<Voter> keepUp = new HashSet<>();
         if (led.size() >= 2) {
             for (Led group : led) {

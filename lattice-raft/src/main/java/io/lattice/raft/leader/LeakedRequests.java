@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class LeakedRequests {
     private static final Logger LOG = LoggerFactory.getLogger(LeakedRequests.class);
 
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final RaftView view;
     private final long silenceMsMax;
@@ -37,7 +37,7 @@ public final class LeakedRequests {
 
     /// Looks once a second. The group is open.
     public void tick(long nowNanos) {
-        if (nowNanos - lookedNanos < LOOK_NANOS) {
+        if (nowNanos - lookedNanos < POLL_NANOS) {
             return;
         }
         lookedNanos = nowNanos;

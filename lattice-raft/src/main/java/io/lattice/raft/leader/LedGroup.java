@@ -1,9 +1,9 @@
 package io.lattice.raft.leader;
 
-import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.peer.RaftId;
 import io.lattice.proto.peer.LoadRequest;
 import io.lattice.proto.peer.PeerRequest;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.RaftId;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;

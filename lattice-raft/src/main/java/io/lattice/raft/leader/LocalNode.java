@@ -1,12 +1,12 @@
 package io.lattice.raft.leader;
 
+import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.log.TermFile;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.ratis.LogAppenders;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.Proposer;
-import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.TermRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.lattice.raft.leader;
 
+import io.lattice.proto.peer.LogEnd;
 import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.write.Voters;
-import io.lattice.proto.peer.LogEnd;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;

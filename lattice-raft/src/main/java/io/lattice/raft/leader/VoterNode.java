@@ -1,11 +1,11 @@
 package io.lattice.raft.leader;
 
+import io.lattice.proto.peer.LogEnd;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.log.UnsyncedMark;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.Voters;
-import io.lattice.proto.peer.LogEnd;
-import io.lattice.proto.peer.ProbeReply;
 import java.io.IOException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

@@ -1,14 +1,14 @@
 package io.lattice.raft.member;
 
+import io.lattice.proto.peer.JoinReply;
+import io.lattice.proto.peer.JoinRequest;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
-import io.lattice.proto.peer.JoinReply;
-import io.lattice.proto.peer.JoinRequest;
-import io.lattice.proto.peer.ProbeReply;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

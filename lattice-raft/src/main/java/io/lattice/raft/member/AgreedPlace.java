@@ -1,10 +1,10 @@
 package io.lattice.raft.member;
 
 import com.google.common.net.HostAndPort;
-import io.lattice.raft.member.GroupSettings.PeerAddress;
-import io.lattice.raft.peer.RaftId;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.peer.JoinRequest;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.RaftId;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

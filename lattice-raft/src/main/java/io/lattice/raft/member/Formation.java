@@ -1,13 +1,13 @@
 package io.lattice.raft.member;
 
-import io.lattice.raft.member.GroupSettings.PeerAddress;
-import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.peer.RaftId;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.proto.peer.ProbeRequest;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.RaftId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

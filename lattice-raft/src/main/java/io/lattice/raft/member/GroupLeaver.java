@@ -1,10 +1,10 @@
 package io.lattice.raft.member;
 
-import io.lattice.raft.log.RaftFolders;
-import io.lattice.raft.peer.PeerSender;
 import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.proto.peer.PeerRequest;
+import io.lattice.raft.log.RaftFolders;
+import io.lattice.raft.peer.PeerSender;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;

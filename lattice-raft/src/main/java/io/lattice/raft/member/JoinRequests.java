@@ -1,10 +1,10 @@
 package io.lattice.raft.member;
 
+import io.lattice.proto.peer.PeerReply;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.RaftId;
-import io.lattice.proto.peer.PeerReply;
-import io.lattice.proto.peer.ProbeReply;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;

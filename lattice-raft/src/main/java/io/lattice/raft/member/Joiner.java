@@ -1,13 +1,13 @@
 package io.lattice.raft.member;
 
-import io.lattice.raft.member.GroupSettings.PeerAddress;
-import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.ratis.RaftView;
-import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.proto.peer.JoinReply;
 import io.lattice.proto.peer.JoinRequest;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.ratis.RatisCalls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

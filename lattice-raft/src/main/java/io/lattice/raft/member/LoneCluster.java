@@ -1,5 +1,6 @@
 package io.lattice.raft.member;
 
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.log.LogEntries;
 import io.lattice.raft.log.LogRepair;
@@ -7,7 +8,6 @@ import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.peer.GroupSender;
 import io.lattice.raft.peer.PeerClients;
 import io.lattice.raft.peer.PeerTls;
-import io.lattice.proto.peer.ProbeReply;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.raft.LatticeStateMachine;

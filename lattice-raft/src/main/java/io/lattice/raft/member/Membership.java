@@ -1,5 +1,9 @@
 package io.lattice.raft.member;
 
+import io.lattice.proto.peer.JoinReply;
+import io.lattice.proto.peer.JoinRequest;
+import io.lattice.proto.peer.LeaveReply;
+import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.PeerSender;
@@ -8,10 +12,6 @@ import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.raft.read.ReadIndex;
-import io.lattice.proto.peer.JoinReply;
-import io.lattice.proto.peer.JoinRequest;
-import io.lattice.proto.peer.LeaveReply;
-import io.lattice.proto.peer.LeaveRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,10 +1,10 @@
 package io.lattice.raft.ratis;
 
 import com.google.protobuf.ByteString;
-import io.lattice.raft.peer.PeerClients;
 import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.TermRequest;
+import io.lattice.raft.peer.PeerClients;
 import io.lattice.statemachine.apply.LogPosition;
 
 /// Tells followers over the channel between the nodes what is committed: one message without an answer, where Ratis would send a

@@ -5,11 +5,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.peer.PeerWire;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.TermRequest;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.PeerWire;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -87,7 +87,7 @@ final class DeadConnections {
                 Math.max(ANSWER_MIN.toMillis(), ANSWER_TIMEOUTS * electionTimeoutMax.toMillis());
     }
 
-    void look(long nowNanos, PeerChannels channels) {
+    void poll(long nowNanos, PeerChannels channels) {
         if (nowNanos - nextNanos < 0) {
             return;
         }

@@ -7,7 +7,7 @@ import java.util.function.LongConsumer;
 /// nobody is told. Thread-safe.
 final class Debounce {
     private final Pauses pauses;
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private final LongConsumer told;
 
     // Guarded by this.
@@ -17,9 +17,9 @@ final class Debounce {
     private boolean alarmSet;
 
     /// @param told of a number once, by the thread that [#settle]s or that of the timer
-    Debounce(Pauses pauses, long patienceNanos, LongConsumer told) {
+    Debounce(Pauses pauses, long timeoutNanos, LongConsumer told) {
         this.pauses = pauses;
-        this.patienceNanos = patienceNanos;
+        this.timeoutNanos = timeoutNanos;
         this.told = told;
     }
 
@@ -28,12 +28,12 @@ final class Debounce {
         boolean setAlarm;
         synchronized (this) {
             newest = Math.max(newest, number);
-            dueNanos = pauses.nanos() + patienceNanos;
+            dueNanos = pauses.nanos() + timeoutNanos;
             setAlarm = !alarmSet;
             alarmSet = true;
         }
         if (setAlarm) {
-            pauses.later(patienceNanos, this::pauseOver);
+            pauses.later(timeoutNanos, this::pauseOver);
         }
     }
 

@@ -113,7 +113,8 @@ final class PushingAppender extends LogAppenderBase {
         this.stored = stored;
         this.metrics = new GrpcServerMetrics(server.getMemberId().toString());
         this.channels =
-                new FollowerChannels(VotesFirst.behind(getServerRpc()).getProxies(), info.getId());
+                new FollowerChannels(
+                        DurableVoteRpc.behind(getServerRpc()).getProxies(), info.getId());
         this.heartbeats =
                 new AppendStream(
                         channels::heartbeats,

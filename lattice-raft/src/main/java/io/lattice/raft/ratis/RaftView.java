@@ -80,7 +80,7 @@ public final class RaftView implements LeadershipView {
     }
 
     /// Whether this node leads and has applied everything of earlier terms. It may have been superseded without
-    /// knowing: only the read fence can tell.
+    /// knowing: only the read index can tell.
     @Override
     public boolean isReadyLeader() {
         return leads() && info().isLeaderReady();

@@ -85,7 +85,7 @@ public final class RatisProperties {
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
         // Composing orders appends by two more threads, and confirms what isn't stored.
-        // AppendsInTurn
+        // SerializedAppends
         // orders them.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
         RaftServerConfigKeys.Log.setCorruptionPolicy(

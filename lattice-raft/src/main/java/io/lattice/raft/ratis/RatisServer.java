@@ -89,7 +89,7 @@ public final class RatisServer {
     /// @param raftId this node's identity
     /// @param walDirectory where the Raft logs are
     /// @param tls of the port; null for plain text
-    /// @param forgottenAfter how long an append may take ([AppendsInTurn])
+    /// @param forgottenAfter how long an append may take ([SerializedAppends])
     /// @param fatal ends the process
     public RatisServer(
             String raftId,
@@ -149,8 +149,8 @@ public final class RatisServer {
 
     private void dialWith(PeerTls tls) {
         RaftServerRpc rpc = server.getServerRpc();
-        PeerDialing.install(VotesFirst.behind(rpc), server.getProperties(), tls::towards);
-        tls.schemes().onChange(VotesFirst.of(rpc).channels()::reconnect);
+        PeerDialing.install(DurableVoteRpc.behind(rpc), server.getProperties(), tls::towards);
+        tls.schemes().onChange(DurableVoteRpc.of(rpc).channels()::reconnect);
     }
 
     /// Ratis wraps what goes wrong while it starts.
@@ -164,7 +164,7 @@ public final class RatisServer {
 
     /// Checks for dead connections and lost peers. Called by the Raft ticker.
     public void tick(long nowNanos) {
-        dead.look(nowNanos, VotesFirst.of(server.getServerRpc()).channels());
+        dead.poll(nowNanos, DurableVoteRpc.of(server.getServerRpc()).channels());
         availability.tick(nowNanos);
     }
 

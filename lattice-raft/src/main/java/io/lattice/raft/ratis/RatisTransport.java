@@ -24,7 +24,7 @@ import org.apache.ratis.server.leader.LogAppender;
 /// @param votes of this node
 /// @param elections refuses votes that this node must not give or ask for
 /// @param installing whether a group has a snapshot that came whole but isn't in force yet
-/// @param forgottenAfter how long an append may take ([AppendsInTurn])
+/// @param forgottenAfter how long an append may take ([SerializedAppends])
 /// @param stored told when a group's log has grown on disk
 record RatisTransport(
         Function<RaftGroupId, LogAppenders> appenders,
@@ -80,9 +80,9 @@ record RatisTransport(
 
         @Override
         public GrpcServices newRaftServerRpc(RaftServer server) {
-            return VotesFirst.before(
+            return DurableVoteRpc.before(
                     super.newRaftServerRpc(
-                            AppendsInTurn.before(
+                            SerializedAppends.before(
                                     server,
                                     transport.elections,
                                     transport.installing,

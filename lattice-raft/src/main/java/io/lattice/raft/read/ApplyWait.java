@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /// Holds what must wait until this node has applied the log up to some index; at most [#WAITING_MAX], further ones are
 /// refused. Thread-safe.
 public final class ApplyWait {
-    /// As many as may wait for the read fence at once. More than that pile up only where applying is stuck.
+    /// As many as may wait for the read index at once. More than that pile up only where applying is stuck.
     static final int WAITING_MAX = 100_000;
 
     private final PriorityQueue<Waiter> waiters =

@@ -1,15 +1,15 @@
 package io.lattice.raft.read;
 
+import io.lattice.proto.peer.PeerReply;
+import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.ReadIndexRequest;
+import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.write.BatchPacer;
 import io.lattice.raft.write.LeadershipView;
 import io.lattice.raft.write.Pauses;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Voters;
-import io.lattice.proto.peer.PeerReply;
-import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.ReadIndexRequest;
-import io.lattice.proto.peer.TermRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +64,7 @@ public final class ReadIndex {
 
     private final LeadershipView raft;
     private final PeerSender peers;
-    private final ApplyWait gate;
+    private final ApplyWait applyWait;
     private final Pauses pauses;
     private final CommitHistory history = new CommitHistory();
     private final StartCorrection correction;
@@ -79,10 +79,10 @@ public final class ReadIndex {
     private boolean alarmSet;
     private boolean stopped;
 
-    public ReadIndex(LeadershipView raft, PeerSender peers, ApplyWait gate, Pauses pauses) {
+    public ReadIndex(LeadershipView raft, PeerSender peers, ApplyWait applyWait, Pauses pauses) {
         this.raft = raft;
         this.peers = peers;
-        this.gate = gate;
+        this.applyWait = applyWait;
         this.pauses = pauses;
         this.correction = new StartCorrection(raft, peers, pauses);
     }
@@ -95,7 +95,7 @@ public final class ReadIndex {
                         deadlineNanos,
                         false,
                         null,
-                        index -> gate.await(index, deadlineNanos, ready, failed),
+                        index -> applyWait.await(index, deadlineNanos, ready, failed),
                         failed),
                 false);
     }
@@ -113,7 +113,7 @@ public final class ReadIndex {
             Consumer<ProposalFailure> failed) {
         WaitingRead.Committed now = committedAt(arrivalNanos);
         LongConsumer start =
-                index -> gate.await(index, deadlineNanos, () -> ready.accept(index), failed);
+                index -> applyWait.await(index, deadlineNanos, () -> ready.accept(index), failed);
         join(
                 new WaitingRead(
                         deadlineNanos,

@@ -1,10 +1,10 @@
 package io.lattice.raft.read;
 
+import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.ReadIndexRequest;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.write.LeadershipView;
 import io.lattice.raft.write.Pauses;
-import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.ReadIndexRequest;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;

@@ -1,8 +1,8 @@
 package io.lattice.raft.write;
 
-import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.raft.BatchMessage;
 import java.util.ArrayList;
 import java.util.List;

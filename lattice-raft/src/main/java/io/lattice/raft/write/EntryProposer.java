@@ -1,9 +1,9 @@
 package io.lattice.raft.write;
 
-import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
+import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;

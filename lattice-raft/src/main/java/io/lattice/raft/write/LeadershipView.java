@@ -2,7 +2,7 @@ package io.lattice.raft.write;
 
 import org.jspecify.annotations.Nullable;
 
-/// Where this node stands in its group: what the proposer and the read fence decide by. Read at any time, without a
+/// Where this node stands in its group: what the proposer and the read index decide by. Read at any time, without a
 /// lock; two calls may see two different leaderships. Thread-safe.
 public interface LeadershipView {
     /// This node's identity.

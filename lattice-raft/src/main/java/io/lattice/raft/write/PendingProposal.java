@@ -1,9 +1,9 @@
 package io.lattice.raft.write;
 
-import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.proto.command.Proposal;
 import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.proto.peer.PeerRequest;
+import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.List;
 

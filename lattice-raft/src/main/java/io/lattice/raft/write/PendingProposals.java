@@ -1,7 +1,7 @@
 package io.lattice.raft.write;
 
-import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.proto.command.Proposal;
+import io.lattice.raft.write.CommandQueue.Pending;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

@@ -1,8 +1,8 @@
 package io.lattice.raft.write;
 
-import io.lattice.raft.peer.PeerSender;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.PeerReply;
+import io.lattice.raft.peer.PeerSender;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,13 +1,13 @@
 package io.lattice.raft.write;
 
-import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.write.CommandQueue.Pending;
-import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.write.CommandQueue.Pending;
+import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ public final class Proposer {
     private final ProposalForwarder forwarder;
     private boolean stopped;
 
-    private volatile @Nullable StoredAnswers answers;
+    private volatile @Nullable AllVotersAck answers;
 
     /// What a caller is told, exactly once.
     public interface Completion {
@@ -89,7 +89,7 @@ public final class Proposer {
     }
 
     /// Has callers told what became of their commands when `stored` says so, and not as soon as they are applied. Before [#start].
-    public void answerBy(StoredAnswers stored) {
+    public void answerBy(AllVotersAck stored) {
         answers = stored;
         lock.lock();
         try {
@@ -117,7 +117,7 @@ public final class Proposer {
                 new Pending(command, now + settings.requestTimeout().toNanos(), completion);
         ProposalFailure refused = null;
         Runnable alone = null;
-        StoredAnswers held = answers;
+        AllVotersAck held = answers;
         boolean full = held != null && held.isFull();
         lock.lock();
         try {
@@ -295,7 +295,7 @@ public final class Proposer {
 
     /// Tells a proposal's callers, here or, if they are many, on another thread.
     private Runnable completion(long index, PendingProposal own, List<Outcome> outcomes) {
-        StoredAnswers held = answers;
+        AllVotersAck held = answers;
         Runnable tell =
                 held == null
                         ? () -> own.complete(outcomes)
@@ -307,13 +307,13 @@ public final class Proposer {
 
     /// The applied position moved: an undecided proposal of an earlier term can't come any more.
     public void advanced(LogPosition position) {
-        failTickets(
+        failProposals(
                 own -> own.undecided && own.term < position.term(), ProposalFailure.LEADER_LOST);
     }
 
     /// Entries were skipped by a snapshot, perhaps ones that were proposed here.
     public void snapshotInstalled() {
-        failTickets(own -> true, ProposalFailure.LEADER_LOST);
+        failProposals(own -> true, ProposalFailure.LEADER_LOST);
     }
 
     /// Another leader: what the last one had is undecided unless it is applied here after all.
@@ -349,15 +349,15 @@ public final class Proposer {
             givenUp.run();
         }
         late.forEach(pending -> pending.completion().failed(ProposalFailure.TIMED_OUT));
-        failTickets(
+        failProposals(
                 own -> nowNanos - own.pendings.getFirst().deadlineNanos() >= 0,
                 ProposalFailure.TIMED_OUT);
-        StoredAnswers held = answers;
+        AllVotersAck held = answers;
         boolean holding = held != null && held.tick(nowNanos);
         return busy || holding;
     }
 
-    private void failTickets(Predicate<PendingProposal> which, ProposalFailure failure) {
+    private void failProposals(Predicate<PendingProposal> which, ProposalFailure failure) {
         List<PendingProposal> failed;
         lock.lock();
         try {
@@ -391,8 +391,8 @@ public final class Proposer {
             lock.unlock();
         }
         left.forEach(pending -> pending.completion().failed(ProposalFailure.STOPPED));
-        failTickets(own -> true, ProposalFailure.LEADER_LOST);
-        StoredAnswers held = answers;
+        failProposals(own -> true, ProposalFailure.LEADER_LOST);
+        AllVotersAck held = answers;
         if (held != null) {
             held.stop();
         }

@@ -125,7 +125,7 @@ class LeaderSpreadTest {
         groups.add(new Group(List.of("a", "b"), "a"));
         Node a = nodes.get("a");
         long awayAt = LeaderSpread.STEADY_NANOS - LeaderSpread.PAUSE_NANOS;
-        for (long at = 0; at < awayAt + LeaderSpread.STEADY_NANOS; at += LeaderSpread.LOOK_NANOS) {
+        for (long at = 0; at < awayAt + LeaderSpread.STEADY_NANOS; at += LeaderSpread.POLL_NANOS) {
             nodes.get("b").keepsUp = at != awayAt;
             a.spread.tick(at, a.led("a"));
         }
@@ -145,8 +145,8 @@ class LeaderSpreadTest {
         groups.add(other);
         joined.joining = "b";
         Node a = nodes.get("a");
-        for (long at = 0; at < 2 * LeaderSpread.STEADY_NANOS; at += LeaderSpread.LOOK_NANOS) {
-            if (at >= LeaderSpread.STEADY_NANOS - LeaderSpread.LOOK_NANOS) {
+        for (long at = 0; at < 2 * LeaderSpread.STEADY_NANOS; at += LeaderSpread.POLL_NANOS) {
+            if (at >= LeaderSpread.STEADY_NANOS - LeaderSpread.POLL_NANOS) {
                 joined.joining = "";
             }
             a.spread.tick(at, a.led("a"));

@@ -1,7 +1,7 @@
 package io.lattice.raft.leader;
 
-import io.lattice.raft.write.Voters;
 import io.lattice.proto.peer.LogEnd;
+import io.lattice.raft.write.Voters;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

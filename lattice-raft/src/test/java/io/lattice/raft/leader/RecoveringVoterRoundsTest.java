@@ -2,8 +2,8 @@ package io.lattice.raft.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.write.Voters;
 import io.lattice.proto.peer.LogEnd;
+import io.lattice.raft.write.Voters;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.lattice.raft.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.peer.JoinRequest;
+import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.util.List;
 import java.util.UUID;

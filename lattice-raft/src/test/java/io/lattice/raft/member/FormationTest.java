@@ -2,11 +2,11 @@ package io.lattice.raft.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.proto.peer.PeerReply;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.FakePeers;
 import io.lattice.raft.write.TestSettings;
-import io.lattice.proto.peer.PeerReply;
-import io.lattice.proto.peer.ProbeReply;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

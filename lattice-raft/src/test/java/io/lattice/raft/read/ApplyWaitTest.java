@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 class ApplyWaitTest {
     private static final long NEVER = Long.MAX_VALUE / 2;
 
-    private final ApplyWait gate = new ApplyWait();
+    private final ApplyWait applyWait = new ApplyWait();
     private final List<String> events = new ArrayList<>();
 
     private void await(String name, long index, long deadlineNanos) {
-        gate.await(
+        applyWait.await(
                 index,
                 deadlineNanos,
                 () -> events.add(name),
@@ -26,7 +26,7 @@ class ApplyWaitTest {
 
     @Test
     void whatIsAppliedAlreadyRunsAtOnce() {
-        gate.advance(7);
+        applyWait.advance(7);
 
         await("at 7", 7, NEVER);
         await("at 3", 3, NEVER);
@@ -38,11 +38,11 @@ class ApplyWaitTest {
     void aWaiterRunsOnceWhenItsIndexIsReachedAndNotBefore() {
         await("at 5", 5, NEVER);
 
-        gate.advance(4);
+        applyWait.advance(4);
         assertThat(events).isEmpty();
 
-        gate.advance(5);
-        gate.advance(6);
+        applyWait.advance(5);
+        applyWait.advance(6);
         assertThat(events).containsExactly("at 5");
     }
 
@@ -52,16 +52,16 @@ class ApplyWaitTest {
         await("at 2", 2, NEVER);
         await("at 4", 4, NEVER);
 
-        gate.advance(5);
+        applyWait.advance(5);
 
         assertThat(events).containsExactly("at 2", "at 4");
     }
 
     @Test
     void aLowerIndexDoesNotTakeTheGateBack() {
-        gate.advance(5);
+        applyWait.advance(5);
 
-        gate.advance(3);
+        applyWait.advance(3);
         await("at 5", 5, NEVER);
 
         assertThat(events).containsExactly("at 5");
@@ -72,12 +72,12 @@ class ApplyWaitTest {
         await("soon", 5, 100);
         await("later", 5, 200);
 
-        gate.expire(99);
+        applyWait.expire(99);
         assertThat(events).isEmpty();
 
-        gate.expire(100);
-        gate.expire(101);
-        gate.advance(5);
+        applyWait.expire(100);
+        applyWait.expire(101);
+        applyWait.advance(5);
         assertThat(events).containsExactly("soon TIMED_OUT", "later");
     }
 
@@ -90,7 +90,7 @@ class ApplyWaitTest {
         await("one more", 5, NEVER);
 
         assertThat(events).containsExactly("one more TOO_MANY_REQUESTS");
-        gate.advance(5);
+        applyWait.advance(5);
         assertThat(events).hasSize(1 + ApplyWait.WAITING_MAX);
     }
 
@@ -99,10 +99,10 @@ class ApplyWaitTest {
         long now = Long.MAX_VALUE - 10;
         await("wrapped", 5, now + 20);
 
-        gate.expire(now);
+        applyWait.expire(now);
         assertThat(events).isEmpty();
 
-        gate.expire(now + 21);
+        applyWait.expire(now + 21);
         assertThat(events).containsExactly("wrapped TIMED_OUT");
     }
 
@@ -115,7 +115,7 @@ class ApplyWaitTest {
                 () ->
                         IntStream.range(0, indices)
                                 .forEach(i ->
-                                        gate.await(
+                                        applyWait.await(
                                                 i,
                                                 NEVER,
                                                 () -> {
@@ -126,7 +126,7 @@ class ApplyWaitTest {
 
         Thread first = Thread.ofPlatform().start(waits);
         Thread second = Thread.ofPlatform().start(waits);
-        IntStream.range(0, indices).forEach(gate::advance);
+        IntStream.range(0, indices).forEach(applyWait::advance);
         first.join();
         second.join();
 

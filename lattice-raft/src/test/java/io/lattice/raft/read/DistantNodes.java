@@ -1,13 +1,13 @@
 package io.lattice.raft.read;
 
-import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.write.LeadershipView;
-import io.lattice.raft.write.Pauses;
-import io.lattice.raft.write.Voters;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ReadIndexReply;
 import io.lattice.proto.peer.TermReply;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.write.LeadershipView;
+import io.lattice.raft.write.Pauses;
+import io.lattice.raft.write.Voters;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

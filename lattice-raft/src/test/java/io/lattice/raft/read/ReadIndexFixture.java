@@ -14,14 +14,14 @@ abstract class ReadIndexFixture {
 
     final FakeLeadershipView standing = new FakeLeadershipView();
     final FakePeers peers = new FakePeers();
-    final ApplyWait gate = new ApplyWait();
+    final ApplyWait applyWait = new ApplyWait();
     final FrozenTime time = new FrozenTime();
-    final ReadIndex readIndex = new ReadIndex(standing, peers, gate, time);
+    final ReadIndex readIndex = new ReadIndex(standing, peers, applyWait, time);
     final List<String> events = new ArrayList<>();
 
     @BeforeEach
     void everythingIsApplied() {
-        gate.advance(1_000);
+        applyWait.advance(1_000);
     }
 
     void read(String name) {

@@ -3,10 +3,10 @@ package io.lattice.raft.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.Proposal;
 import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;

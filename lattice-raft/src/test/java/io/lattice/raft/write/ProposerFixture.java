@@ -1,7 +1,6 @@
 package io.lattice.raft.write;
 
 import com.google.protobuf.ByteString;
-import io.lattice.raft.peer.FakePeers;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
@@ -9,6 +8,7 @@ import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.PutResponse;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
+import io.lattice.raft.peer.FakePeers;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;

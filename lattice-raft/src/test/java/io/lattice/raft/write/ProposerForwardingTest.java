@@ -2,10 +2,10 @@ package io.lattice.raft.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.peer.FakePeers;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
 import io.lattice.proto.peer.ForwardReply;
+import io.lattice.raft.peer.FakePeers;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,13 +3,13 @@ package io.lattice.raft.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.lattice.raft.peer.FakePeers;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.PutResponse;
 import io.lattice.proto.peer.ForwardReply;
+import io.lattice.raft.peer.FakePeers;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.ArrayList;

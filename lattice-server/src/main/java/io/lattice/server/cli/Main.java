@@ -1,9 +1,9 @@
 package io.lattice.server.cli;
 
-import io.lattice.server.config.LatticeConfig;
-import io.lattice.raft.connections.EventLoops;
-import io.lattice.server.node.LatticeNode;
 import io.lattice.gateway.audit.VisibleText;
+import io.lattice.raft.connections.EventLoops;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.node.LatticeNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;

@@ -1,9 +1,11 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.wire.HostPort;
-
 import io.lattice.gateway.http.BrowserAccess;
-
+import io.lattice.gateway.security.SignMethod;
+import io.lattice.gateway.security.TlsFiles;
+import io.lattice.gateway.security.TlsMaterial;
+import io.lattice.gateway.security.TokenKeys;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.ConfigException.Problem;
 import io.lattice.server.config.LatticeConfig.Admin;
 import io.lattice.server.config.LatticeConfig.Auth;
@@ -21,10 +23,6 @@ import io.lattice.server.config.LatticeConfig.Telemetry;
 import io.lattice.server.config.LatticeConfig.Tenants;
 import io.lattice.server.config.LatticeConfig.TokenKind;
 import io.lattice.server.config.LatticeConfig.Tuning;
-import io.lattice.gateway.security.SignMethod;
-import io.lattice.gateway.security.TlsFiles;
-import io.lattice.gateway.security.TlsMaterial;
-import io.lattice.gateway.security.TokenKeys;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,12 +1,11 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.wire.HostPort;
-
-import io.lattice.gateway.admission.Capacity;
-
-import io.lattice.gateway.http.BrowserAccess;
-
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
+import io.lattice.gateway.admission.Capacity;
+import io.lattice.gateway.http.BrowserAccess;
+import io.lattice.gateway.security.CipherSuites;
+import io.lattice.gateway.security.SignMethod;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.LatticeConfig.ClientCertificates;
 import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
 import io.lattice.server.config.LatticeConfig.DurabilityMode;
@@ -14,8 +13,6 @@ import io.lattice.server.config.LatticeConfig.FsyncPolicy;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Peer;
 import io.lattice.server.config.LatticeConfig.TokenKind;
-import io.lattice.gateway.security.CipherSuites;
-import io.lattice.gateway.security.SignMethod;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

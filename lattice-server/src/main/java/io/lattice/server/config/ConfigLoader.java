@@ -1,13 +1,12 @@
 package io.lattice.server.config;
 
+import io.lattice.gateway.security.TlsFiles;
+import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.gateway.wire.HostPort;
-
+import io.lattice.raft.files.TextFiles;
 import io.lattice.server.config.ConfigException.Problem;
 import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
 import io.lattice.server.config.Settings.Place;
-import io.lattice.raft.files.TextFiles;
-import io.lattice.gateway.security.TlsFiles;
-import io.lattice.gateway.security.TlsMaterial;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.CharacterCodingException;

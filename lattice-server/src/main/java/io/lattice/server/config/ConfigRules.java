@@ -1,8 +1,7 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.wire.HostPort;
-
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.LatticeConfig.Admin;
 import io.lattice.server.config.LatticeConfig.Cluster;
 import io.lattice.server.config.LatticeConfig.ControlPlane;

@@ -1,11 +1,9 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.wire.HostPort;
-
 import io.lattice.gateway.http.BrowserAccess;
-
-import io.lattice.server.config.LatticeConfig.ClientCertificates;
 import io.lattice.gateway.security.TlsFiles;
+import io.lattice.gateway.wire.HostPort;
+import io.lattice.server.config.LatticeConfig.ClientCertificates;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,9 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.wire.HostPort;
-
 import io.lattice.gateway.admission.Capacity;
-
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TokenKeys;
+import io.lattice.gateway.wire.HostPort;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,9 +1,7 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.admission.Limit;
-
 import io.lattice.gateway.admission.Capacity;
-
+import io.lattice.gateway.admission.Limit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -26,7 +24,8 @@ final class LimitKeys {
 
     /// Returns the configured limits for this process's heap.
     static Capacity read(Settings settings) {
-        List<String> sections = new ArrayList<>(List.of(Capacity.NODE_SECTION, Capacity.TENANTS_SECTION));
+        List<String> sections =
+                new ArrayList<>(List.of(Capacity.NODE_SECTION, Capacity.TENANTS_SECTION));
         settings.tenants().forEach(tenant -> sections.add(TenantKeys.SECTION + "." + tenant));
         Map<String, Long> given = new HashMap<>();
         for (String section : sections) {

@@ -1,8 +1,7 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.admission.Capacity;
-
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
+import io.lattice.gateway.admission.Capacity;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,9 +1,9 @@
 package io.lattice.server.config;
 
-import io.lattice.server.config.LatticeConfig.ClientCertificates;
 import io.lattice.gateway.security.PeerRules;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
+import io.lattice.server.config.LatticeConfig.ClientCertificates;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;

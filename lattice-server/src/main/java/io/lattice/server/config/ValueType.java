@@ -1,7 +1,6 @@
 package io.lattice.server.config;
 
 import io.lattice.gateway.wire.HostPort;
-
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.InvalidPathException;

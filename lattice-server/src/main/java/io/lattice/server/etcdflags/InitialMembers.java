@@ -1,7 +1,7 @@
 package io.lattice.server.etcdflags;
 
-import io.lattice.raft.files.TextFiles;
 import io.lattice.raft.RaftHost;
+import io.lattice.raft.files.TextFiles;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.lattice.server.etcdflags;
 
+import io.lattice.gateway.security.CipherSuites;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LogOutputs;
-import io.lattice.gateway.security.CipherSuites;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

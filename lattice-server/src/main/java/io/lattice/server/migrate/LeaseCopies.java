@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// Holds the old cluster's leases in the new one, under the same ids, for as long as they live there. So their owners keep them alive in the
 /// new cluster as they did in the old one.
 final class LeaseCopies implements AutoCloseable {
-    private static final long LOOK_MS = 500;
+    private static final long POLL_MS = 500;
 
     /// Renewals that are under way at once.
     private static final int AT_ONCE = 100;
@@ -119,7 +119,7 @@ final class LeaseCopies implements AutoCloseable {
                                 .limit(AT_ONCE)
                                 .toList();
                 if (due.isEmpty()) {
-                    Thread.sleep(LOOK_MS);
+                    Thread.sleep(POLL_MS);
                 } else {
                     renew(due);
                 }

@@ -2,12 +2,12 @@ package io.lattice.server.migrate;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.lattice.server.migrate.KeyWriter.Change;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.mvccpb.Event;
 import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.server.migrate.KeyWriter.Change;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;

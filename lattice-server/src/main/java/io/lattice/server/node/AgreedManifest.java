@@ -3,10 +3,10 @@ package io.lattice.server.node;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.server.config.LatticeConfig;
+import io.lattice.proto.command.ClusterMember;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.RaftHost;
-import io.lattice.proto.command.ClusterMember;
+import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -133,12 +133,12 @@ final class AgreedManifest implements ManifestSource {
 
     /// Looks who the members are now. After a power cut the state may be older than what was noted of it, and is passed over until
     /// it has caught up.
-    void look(GroupHandle raft) {
-        look(raft.agreement(), raft.members());
+    void poll(GroupHandle raft) {
+        poll(raft.agreement(), raft.members());
     }
 
     /// @param present members by Raft
-    void look(GroupHandle.Agreement agreement, List<GroupHandle.Member> present) {
+    void poll(GroupHandle.Agreement agreement, List<GroupHandle.Member> present) {
         AgreedMembers members = agreement.members();
         if (members.isEmpty() || agreement.index() < notedAt) {
             return;

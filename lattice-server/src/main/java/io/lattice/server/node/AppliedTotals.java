@@ -14,7 +14,7 @@ final class AppliedTotals {
     /// Looks at a group.
     ///
     /// @param count of its store
-    synchronized void look(String group, Supplier<Operations> count) {
+    synchronized void poll(String group, Supplier<Operations> count) {
         Operations now = count.get();
         Operations last = newest.put(group, now);
         if (last != null && now.isBehind(last)) {

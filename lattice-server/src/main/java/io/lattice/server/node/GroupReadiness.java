@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds out when a group that this node has opened can be served: when a first read fence has passed, so that all is here that was
+/// Finds out when a group that this node has opened can be served: when a first read index has passed, so that all is here that was
 /// acknowledged before. Served earlier, clients that go to any node would wait here for what other nodes answer at once.
 ///
 /// While nobody leads, no node has more to offer: then it is enough that all is applied that this node knows to be committed. So
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class GroupReadiness {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReadiness.class);
 
-    private static final long LOOK_MS = 50;
+    private static final long POLL_MS = 50;
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /// A leader tries a node that was away for long every 3 s at the latest.
@@ -34,9 +34,9 @@ final class GroupReadiness {
     private final String group;
     private final GroupHandle raft;
     private final long leaderlessNanos;
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService scheduler;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
-    private final AtomicBoolean fenced = new AtomicBoolean();
+    private final AtomicBoolean afterReadIndex = new AtomicBoolean();
     private final long beganNanos = System.nanoTime();
     private volatile boolean closed;
 
@@ -49,11 +49,11 @@ final class GroupReadiness {
             String group,
             GroupHandle raft,
             Duration electionTimeoutMax,
-            ScheduledExecutorService looks) {
+            ScheduledExecutorService scheduler) {
         this.group = group;
         this.raft = raft;
         this.leaderlessNanos = Math.max(LEADERLESS_MIN.toNanos(), 4 * electionTimeoutMax.toNanos());
-        this.looks = looks;
+        this.scheduler = scheduler;
     }
 
     /// Completes when the group can be served; never if it is closed before.
@@ -67,7 +67,7 @@ final class GroupReadiness {
 
     /// Begins to look.
     void start() {
-        look();
+        poll();
     }
 
     /// Looks no more.
@@ -75,12 +75,12 @@ final class GroupReadiness {
         closed = true;
     }
 
-    private void look() {
+    private void poll() {
         if (closed || isReady()) {
             return;
         }
         try {
-            if (fenced.compareAndSet(false, true)) {
+            if (afterReadIndex.compareAndSet(false, true)) {
                 raft.readIndex()
                         .await(System.nanoTime() + FENCE_NANOS, this::becomeReady, this::askAgain);
             }
@@ -90,7 +90,7 @@ final class GroupReadiness {
             LOG.debug("group {} could not be looked at", group, e);
         }
         try {
-            var _ = looks.schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+            var _ = scheduler.schedule(this::poll, POLL_MS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("the node stops", e);
         }
@@ -107,7 +107,7 @@ final class GroupReadiness {
 
     private void askAgain(ProposalFailure failure) {
         LOG.debug("group {}: no read fence: {}", group, failure);
-        fenced.set(false);
+        afterReadIndex.set(false);
     }
 
     private void lookForLeader(long now) {

@@ -4,17 +4,15 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Authentication;
 import io.lattice.gateway.auth.Passwords;
-import io.lattice.server.config.LatticeConfig;
-import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
-import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.corruption.CorruptionCheck;
+import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.kv.KvService;
-import io.lattice.gateway.kv.PacedReads;
 import io.lattice.gateway.lease.LeaseService;
 import io.lattice.gateway.lease.LeaseTicker;
 import io.lattice.gateway.lock.ElectionService;
@@ -26,8 +24,6 @@ import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.gateway.maintenance.SpaceGate;
 import io.lattice.gateway.maintenance.SpaceKeeper;
 import io.lattice.gateway.maintenance.SpaceReclaimer;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.GroupMember;
 import io.lattice.gateway.rpc.ClientApiVersion;
 import io.lattice.gateway.rpc.CorruptMember;
 import io.lattice.gateway.rpc.Headers;
@@ -39,6 +35,10 @@ import io.lattice.gateway.rpc.TenantRouter;
 import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.watch.WatchContext;
 import io.lattice.gateway.watch.WatchService;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupMember;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -91,19 +91,19 @@ final class HostedGroup {
     /// @param watchHistory reads the history for watchers that are behind
     /// @param fairHistory shares those threads among the tenants
     /// @param passwords hashes them
-    /// @param looks for what groups do by themselves, now and then
+    /// @param scheduler for what groups do by themselves, now and then
     /// @param fatal ends the process
-    record Node(
+    record NodeContext(
             LatticeConfig config,
             ManifestSource manifests,
             LiveTenants tenants,
             TenantPools pools,
             FairExecutor fairScans,
-            PacedReads reads,
+            ActiveReads reads,
             ScheduledExecutorService watchHistory,
             FairExecutor fairHistory,
             Passwords passwords,
-            ScheduledExecutorService looks,
+            ScheduledExecutorService scheduler,
             BiConsumer<String, Throwable> fatal) {
         RequestLimits limits(String group) {
             return new RequestLimits(
@@ -116,10 +116,10 @@ final class HostedGroup {
         }
     }
 
-    HostedGroup(Node node, Placement placement, GroupMember member) {
+    HostedGroup(NodeContext node, Placement placement, GroupMember member) {
         this.placement = placement;
         this.member = member;
-        this.raft = member.node();
+        this.raft = member.handle();
         LatticeConfig config = node.config();
         this.standalone = config.controlPlane().mode() == ControlPlaneMode.STANDALONE;
         String name = placement.group();
@@ -134,14 +134,15 @@ final class HostedGroup {
                         raft.view()::term);
         raft.answerWith(headers);
         this.readiness =
-                new GroupReadiness(name, raft, config.raft().electionTimeoutMax(), node.looks());
+                new GroupReadiness(
+                        name, raft, config.raft().electionTimeoutMax(), node.scheduler());
         this.gate = new LinearizableGate(node.manifests(), raft.readIndex(), limits.timeout());
-        this.publisher = new MemberPublisher(raft, headers, config, placement, node.looks());
-        this.levels = new LevelRaiser(name, raft, node.looks());
+        this.publisher = new MemberPublisher(raft, headers, config, placement, node.scheduler());
+        this.levels = new LevelRaiser(name, raft, node.scheduler());
         this.leaseTicker =
                 new LeaseTicker(
                         raft,
-                        node.looks(),
+                        node.scheduler(),
                         e -> node.fatal().accept("the ticker of the leases failed", e));
 
         this.spaceKeeper =
@@ -150,14 +151,14 @@ final class HostedGroup {
                         new SpaceReclaimer(raft),
                         () -> node.tenants().get().of(name),
                         headers::memberId,
-                        node.looks(),
+                        node.scheduler(),
                         e -> node.fatal().accept("the measuring of what tenants store failed", e));
         this.autoCompactor =
                 new AutoCompactor(
                         raft,
                         () -> node.tenants().get().of(name),
                         System::nanoTime,
-                        node.looks(),
+                        node.scheduler(),
                         e -> node.fatal().accept("the automatic compaction failed", e));
         this.corruptionCheck =
                 new CorruptionCheck(
@@ -168,7 +169,7 @@ final class HostedGroup {
                         RaftMapping.corruptionCheck(config),
                         e -> node.fatal().accept("the comparison of the members failed", e));
         this.corruptMember = new CorruptMember(raft, headers);
-        corruptMember.start(node.looks());
+        corruptMember.start(node.scheduler());
         this.ready =
                 readiness
                         .ready()
@@ -201,9 +202,20 @@ final class HostedGroup {
         requireLeader.start(node.watchHistory(), config.raft().electionTimeoutMax());
         this.authentication =
                 new Authentication(
-                        raft, headers, gate, limits, writes, new Authentication.Settings(config.auth().tokenTtl(), config.auth().certificateUsers(), config.auth().jwt(), config.tenants().defaultTenant()), node.passwords(), pools);
+                        raft,
+                        headers,
+                        gate,
+                        limits,
+                        writes,
+                        new Authentication.Settings(
+                                config.auth().tokenTtl(),
+                                config.auth().certificateUsers(),
+                                config.auth().jwt(),
+                                config.tenants().defaultTenant()),
+                        node.passwords(),
+                        pools);
         this.accessPolls =
-                node.looks()
+                node.scheduler()
                         .scheduleWithFixedDelay(
                                 authentication::endDenied,
                                 ACCESS_POLL_MS,
@@ -234,7 +246,7 @@ final class HostedGroup {
                                         standalone,
                                         config.admin().strictReconfigCheck(),
                                         limits.timeout(),
-                                        node.looks())
+                                        node.scheduler())
                                 .bindService(),
                         authentication.service().bindService());
         this.services =
@@ -260,7 +272,7 @@ final class HostedGroup {
                                 .toList());
     }
 
-    private static WatchContext.Limits watchLimits(Node node, int keyspace) {
+    private static WatchContext.Limits watchLimits(NodeContext node, int keyspace) {
         LatticeConfig config = node.config();
         return new WatchContext.Limits(
                 config.limits().requestBytes() + MESSAGE_OVERHEAD_BYTES,

@@ -2,10 +2,10 @@ package io.lattice.server.node;
 
 import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.rpc.TenantRouter;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
-import io.lattice.gateway.rpc.TenantRouter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,9 +51,9 @@ final class HostedGroups {
     private static final long PATIENCE_SECONDS = 10;
 
     private final RaftHost host;
-    private final HostedGroup.Node node;
+    private final HostedGroup.NodeContext node;
     private final @Nullable AgreedManifest agreed;
-    private final MemberCare care;
+    private final MembershipReconciler care;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final Map<String, HostedGroup> groups = new ConcurrentSkipListMap<>();
 
@@ -77,11 +77,11 @@ final class HostedGroups {
     private boolean closed;
 
     /// @param agreed null with a control plane
-    HostedGroups(RaftHost host, HostedGroup.Node node, @Nullable AgreedManifest agreed) {
+    HostedGroups(RaftHost host, HostedGroup.NodeContext node, @Nullable AgreedManifest agreed) {
         this.host = host;
         this.node = node;
         this.agreed = agreed;
-        this.care = new MemberCare(node.manifests(), agreed);
+        this.care = new MembershipReconciler(node.manifests(), agreed);
     }
 
     /// Completes when this node was removed from a cluster without a control plane, and has nothing to serve any more.
@@ -263,7 +263,7 @@ final class HostedGroups {
     void lookAtMembers() {
         AgreedManifest manifest = agreed;
         if (manifest != null) {
-            groups.values().forEach(group -> manifest.look(group.raft()));
+            groups.values().forEach(group -> manifest.poll(group.raft()));
         }
     }
 

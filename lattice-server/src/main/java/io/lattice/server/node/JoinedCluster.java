@@ -1,12 +1,12 @@
 package io.lattice.server.node;
 
-import io.lattice.server.config.InitialState;
-import io.lattice.server.config.LatticeConfig;
+import io.lattice.gateway.security.NodeTls;
+import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.ClusterSearch;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
-import io.lattice.gateway.security.NodeTls;
-import io.lattice.gateway.security.TlsReloader;
+import io.lattice.server.config.InitialState;
+import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.util.List;
 import org.slf4j.Logger;

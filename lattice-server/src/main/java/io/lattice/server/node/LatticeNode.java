@@ -8,42 +8,42 @@ import io.lattice.cp.routing.RoutingTable;
 import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.TenantAdmission;
+import io.lattice.gateway.audit.AuditLog;
+import io.lattice.gateway.audit.RequestIds;
 import io.lattice.gateway.auth.Passwords;
-import io.lattice.gateway.wire.HostPort;
-import io.lattice.server.config.LatticeConfig;
-import io.lattice.gateway.admission.Limit;
-import io.lattice.raft.connections.OpenFiles;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.http.Limits;
-import io.lattice.gateway.kv.PacedReads;
+import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.maintenance.MaintenanceService;
-import io.lattice.gateway.audit.AuditLog;
-import io.lattice.server.observability.BuildVersion;
-import io.lattice.server.observability.CallMetrics;
-import io.lattice.raft.metrics.DurationHistogram;
-import io.lattice.server.observability.Instruments;
-import io.lattice.server.observability.NodeSnapshot;
-import io.lattice.gateway.audit.RequestIds;
-import io.lattice.server.observability.SlowRequests;
-import io.lattice.server.observability.Telemetry;
-import io.lattice.raft.RaftHost;
-import io.lattice.raft.RaftMetrics;
-import io.lattice.raft.log.DirectoryException;
-import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.rpc.CallLimits;
 import io.lattice.gateway.rpc.CheckedRequests;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.rpc.TenantRouter;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
+import io.lattice.gateway.wire.HostPort;
+import io.lattice.raft.RaftHost;
+import io.lattice.raft.RaftMetrics;
+import io.lattice.raft.connections.OpenFiles;
+import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.observability.BuildVersion;
+import io.lattice.server.observability.CallMetrics;
+import io.lattice.server.observability.Instruments;
+import io.lattice.server.observability.NodeSnapshot;
+import io.lattice.server.observability.SlowRequests;
+import io.lattice.server.observability.Telemetry;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.time.Duration;
@@ -100,10 +100,10 @@ public final class LatticeNode {
     private final HostedGroups groups;
     private final ExecutorService scans;
     private final ScheduledExecutorService watchHistory;
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService scheduler;
     private final LiveTenants tenants;
     private final Pools pools;
-    private final PacedReads reads;
+    private final ActiveReads reads;
     private final Passwords passwords;
     private final HealthStatusManager health = new HealthStatusManager();
     private final TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL);
@@ -117,7 +117,7 @@ public final class LatticeNode {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private volatile boolean removed;
 
-    private LatticeNode(LatticeConfig config, Function<Pool, AnswerMemory> answers)
+    private LatticeNode(LatticeConfig config, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
         this.config = config;
         int scanThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
@@ -138,12 +138,12 @@ public final class LatticeNode {
                 Executors.newScheduledThreadPool(
                         WATCH_HISTORY_THREADS,
                         Thread.ofPlatform().name("lattice-watch-", 0).daemon().factory());
-        this.looks =
+        this.scheduler =
                 Executors.newScheduledThreadPool(
                         LOOK_THREADS,
                         Thread.ofPlatform().name("lattice-looks-", 0).daemon().factory());
         this.pools = new Pools(config.limits().capacity());
-        this.reads = new PacedReads(answers.apply(pools.of(Limit.RESPONSE_BYTES)), looks);
+        this.reads = new ActiveReads(answers.apply(pools.of(Limit.RESPONSE_BYTES)), scheduler);
         this.passwords = new Passwords(config.auth().bcryptCost(), pools.of(Limit.PASSWORD_HASHES));
         this.tenants = new LiveTenants(manifests.source(), config.tenants().defaultTenant());
         TenantPools tenantPools = new TenantPools(pools, tenants);
@@ -160,7 +160,7 @@ public final class LatticeNode {
         this.groups =
                 new HostedGroups(
                         raft,
-                        new HostedGroup.Node(
+                        new HostedGroup.NodeContext(
                                 config,
                                 manifests.source(),
                                 tenants,
@@ -175,7 +175,7 @@ public final class LatticeNode {
                                         WATCH_HISTORY_THREADS,
                                         Integer.MAX_VALUE),
                                 passwords,
-                                looks,
+                                scheduler,
                                 LatticeNode::fatal),
                         manifests.agreed());
         this.calls =
@@ -265,11 +265,11 @@ public final class LatticeNode {
     ///
     /// @throws IOException if a directory, a port or a file of the configuration can't be used
     public static LatticeNode start(LatticeConfig config) throws IOException, InterruptedException {
-        return start(config, AnswerMemory::new);
+        return start(config, ResponseMemory::new);
     }
 
     /// The same with other time limits for clients that read slowly.
-    static LatticeNode start(LatticeConfig config, Function<Pool, AnswerMemory> answers)
+    static LatticeNode start(LatticeConfig config, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
         try {
             LatticeNode node = new LatticeNode(named(config), answers);
@@ -317,7 +317,7 @@ public final class LatticeNode {
         observer.start();
         return Telemetry.serve(
                 TelemetryMapping.ports(config.telemetry(), clientTls),
-                observer::look,
+                observer::poll,
                 new Instruments(
                         calls,
                         () -> durations(RaftMetrics::syncs),
@@ -363,7 +363,7 @@ public final class LatticeNode {
         AuditLog audit = auditLog(admission);
         CallLimits limits = new CallLimits(admission, tenants, pools, reads.memory());
         var _ =
-                looks.scheduleWithFixedDelay(
+                scheduler.scheduleWithFixedDelay(
                         limits::endDenied,
                         HostedGroup.ACCESS_POLL_MS,
                         HostedGroup.ACCESS_POLL_MS,
@@ -479,7 +479,7 @@ public final class LatticeNode {
     }
 
     /// Reads whose clients take their time.
-    PacedReads reads() {
+    ActiveReads reads() {
         return reads;
     }
 
@@ -524,7 +524,7 @@ public final class LatticeNode {
         } finally {
             scans.shutdownNow();
             watchHistory.shutdownNow();
-            looks.shutdownNow();
+            scheduler.shutdownNow();
             passwords.close();
             stopped.countDown();
         }

@@ -1,11 +1,11 @@
 package io.lattice.server.node;
 
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.command.RaiseLevel;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
@@ -20,54 +20,57 @@ import org.slf4j.LoggerFactory;
 /// then on an older version can't come back. Looks now and then, until the group has this version's level.
 final class LevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(LevelRaiser.class);
-    private static final long LOOK_MS = 1_000;
+    private static final long POLL_MS = 1_000;
 
-    private final String group;
-    private final GroupHandle node;
-    private final ScheduledExecutorService looks;
+    private final String groupName;
+    private final GroupHandle group;
+    private final ScheduledExecutorService scheduler;
     private volatile boolean stopping;
 
     /// What the last look found. Each look comes after the one before.
     private int agreed = Integer.MAX_VALUE;
 
-    /// @param looks shared by all groups
-    LevelRaiser(String group, GroupHandle node, ScheduledExecutorService looks) {
+    /// @param scheduler shared by all groups
+    LevelRaiser(String groupName, GroupHandle group, ScheduledExecutorService scheduler) {
+        this.groupName = groupName;
         this.group = group;
-        this.node = node;
-        this.looks = looks;
+        this.scheduler = scheduler;
     }
 
     void start() {
-        looks.execute(this::look);
+        scheduler.execute(this::poll);
     }
 
     void stop() {
         stopping = true;
     }
 
-    private void look() {
+    private void poll() {
         if (stopping) {
             return;
         }
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             int level = view.featureLevel();
             if (level > agreed) {
-                LOG.info("group {} is upgraded: all members have feature level {}", group, level);
+                LOG.info(
+                        "group {} is upgraded: all members have feature level {}",
+                        groupName,
+                        level);
             }
             agreed = level;
             if (level == FeatureLevel.own()) {
                 return;
             }
             int common = commonLevel(view.members());
-            if (common > level && node.view().isReadyLeader()) {
+            if (common > level && group.view().isReadyLeader()) {
                 raiseTo(common);
             }
         } catch (RuntimeException e) {
             // The group may close meanwhile, or its store be replaced.
-            LOG.debug("group {} could not be looked at", group, e);
+            LOG.debug("group {} could not be looked at", groupName, e);
         }
         try {
-            var _ = looks.schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+            var _ = scheduler.schedule(this::poll, POLL_MS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("the node stops", e);
         }
@@ -75,7 +78,7 @@ final class LevelRaiser {
 
     /// The lowest of all that Raft counts as members, also of those that haven't told yet.
     private int commonLevel(Map<String, PublishMember> published) {
-        return node.members().stream()
+        return group.members().stream()
                 .mapToInt(member -> {
                     PublishMember details = published.get(member.nodeId());
                     return details != null && details.getRaftId().equals(member.raftId())
@@ -87,7 +90,7 @@ final class LevelRaiser {
     }
 
     private void raiseTo(int level) {
-        node.proposer()
+        group.proposer()
                 .propose(
                         Command.newBuilder()
                                 .setRaiseLevel(RaiseLevel.newBuilder().setLevel(level))

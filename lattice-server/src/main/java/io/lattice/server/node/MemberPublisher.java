@@ -1,13 +1,13 @@
 package io.lattice.server.node;
 
-import io.lattice.server.config.LatticeConfig;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.PublishMember;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
+import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.keyspace.FeatureLevel;
@@ -25,35 +25,35 @@ import org.slf4j.LoggerFactory;
 final class MemberPublisher {
     private static final Logger LOG = LoggerFactory.getLogger(MemberPublisher.class);
     private static final long RETRY_MS = 500;
-    private static final long LOOK_MS = 5_000;
+    private static final long POLL_MS = 5_000;
 
-    private final GroupHandle node;
+    private final GroupHandle group;
     private final Headers headers;
     private final LatticeConfig config;
     private final Placement placement;
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService scheduler;
     private final CompletableFuture<Void> published = new CompletableFuture<>();
     private volatile boolean stopping;
 
     /// @param headers told this node's member id
-    /// @param looks shared by all groups
+    /// @param scheduler shared by all groups
     MemberPublisher(
-            GroupHandle node,
+            GroupHandle group,
             Headers headers,
             LatticeConfig config,
             Placement placement,
-            ScheduledExecutorService looks) {
-        this.node = node;
+            ScheduledExecutorService scheduler) {
+        this.group = group;
         this.headers = headers;
         this.config = config;
         this.placement = placement;
-        this.looks = looks;
+        this.scheduler = scheduler;
     }
 
     /// What is to be known of this node. Raft has it at the address by which it was added.
     private PublishMember details() {
-        String raftId = node.view().raftId();
-        String address = node.view().addressOf(raftId);
+        String raftId = group.view().raftId();
+        String address = group.view().addressOf(raftId);
         String name = config.cluster().memberName();
         return PublishMember.newBuilder()
                 .setNodeId(config.cluster().nodeId())
@@ -67,7 +67,7 @@ final class MemberPublisher {
     }
 
     void start() {
-        looks.execute(this::publish);
+        scheduler.execute(this::publish);
     }
 
     /// Finds out which member this node is. Call it when all is applied that was acknowledged before.
@@ -83,12 +83,12 @@ final class MemberPublisher {
     }
 
     private void answerAsMember() {
-        headers.answerAs(MemberIds.of(node, node.view().raftId()));
+        headers.answerAs(MemberIds.of(group, group.view().raftId()));
     }
 
     /// Whether this node was added by its peer URL, and nobody knows its name yet.
     private boolean isNew() {
-        AgreedMembers agreed = node.agreedMembers();
+        AgreedMembers agreed = group.agreedMembers();
         return !agreed.isEmpty() && agreed.ofNode(config.cluster().nodeId()).isEmpty();
     }
 
@@ -99,10 +99,10 @@ final class MemberPublisher {
         PublishMember details = details();
         if (isPublished(details)) {
             published.complete(null);
-            again(LOOK_MS);
+            again(POLL_MS);
             return;
         }
-        node.proposer()
+        group.proposer()
                 .propose(
                         Command.newBuilder().setPublishMember(details).build(),
                         new Proposer.Completion() {
@@ -110,7 +110,7 @@ final class MemberPublisher {
                             public void done(Outcome outcome) {
                                 LOG.debug("published {}", details);
                                 published.complete(null);
-                                again(LOOK_MS);
+                                again(POLL_MS);
                             }
 
                             @Override
@@ -122,7 +122,7 @@ final class MemberPublisher {
     }
 
     private boolean isPublished(PublishMember details) {
-        try (ReadView view = node.store().view()) {
+        try (ReadView view = group.store().view()) {
             return details.equals(view.members().get(details.getNodeId()));
         } catch (StoreUnavailableException e) {
             // A snapshot is being installed, with or without this record: publishing again does no
@@ -134,7 +134,7 @@ final class MemberPublisher {
 
     private void again(long afterMs) {
         if (!stopping) {
-            var _ = looks.schedule(this::publish, afterMs, TimeUnit.MILLISECONDS);
+            var _ = scheduler.schedule(this::publish, afterMs, TimeUnit.MILLISECONDS);
         }
     }
 

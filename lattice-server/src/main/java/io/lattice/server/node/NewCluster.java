@@ -1,10 +1,10 @@
 package io.lattice.server.node;
 
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.server.config.LatticeConfig;
+import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.ForcedCluster;
 import io.lattice.raft.log.DirectoryException;
-import io.lattice.gateway.security.TlsReloader;
+import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.util.List;
 

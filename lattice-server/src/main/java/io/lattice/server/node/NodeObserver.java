@@ -2,16 +2,16 @@ package io.lattice.server.node;
 
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.server.config.LatticeConfig;
-import io.lattice.server.observability.NodeSnapshot;
-import io.lattice.raft.metrics.PeerLink;
-import io.lattice.raft.GroupHandle;
-import io.lattice.raft.RaftMetrics;
-import io.lattice.raft.ratis.RaftView;
 import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.RaftMetrics;
+import io.lattice.raft.metrics.PeerLink;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.observability.NodeSnapshot;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.KeyRange;
@@ -63,7 +63,7 @@ final class NodeObserver implements AutoCloseable {
     private final Manifests manifests;
     private final String version;
     private final String etcdVersion;
-    private final ScheduledExecutorService looks =
+    private final ScheduledExecutorService scheduler =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().name("lattice-observer").daemon().factory());
 
@@ -109,17 +109,17 @@ final class NodeObserver implements AutoCloseable {
 
     void start() {
         var _ =
-                looks.scheduleWithFixedDelay(
+                scheduler.scheduleWithFixedDelay(
                         () -> guarded(this::probe), 0, PROBE_MS, TimeUnit.MILLISECONDS);
         var _ =
-                looks.scheduleWithFixedDelay(
+                scheduler.scheduleWithFixedDelay(
                         () -> guarded(this::countKeys), 0, COUNT_MS, TimeUnit.MILLISECONDS);
     }
 
     /// A look that fails must not be the last one.
-    private static void guarded(Runnable look) {
+    private static void guarded(Runnable poll) {
         try {
-            look.run();
+            poll.run();
         } catch (StoreUnavailableException e) {
             LOG.debug("a snapshot is being installed", e);
         } catch (RuntimeException e) {
@@ -222,7 +222,7 @@ final class NodeObserver implements AutoCloseable {
     }
 
     /// The node as it is now. While a snapshot of a leader's is taken up, what is stored in its group shows as it was.
-    NodeSnapshot look() {
+    NodeSnapshot poll() {
         List<NodeSnapshot.Group> looked = new ArrayList<>();
         List<NodeSnapshot.Tenant> held = new ArrayList<>();
         long bytes = 0;
@@ -335,7 +335,7 @@ final class NodeObserver implements AutoCloseable {
                                 store.sizeBytes(),
                                 store.liveBytes(),
                                 store.leaseCount()));
-                applied.look(group.name(), store::operations);
+                applied.poll(group.name(), store::operations);
             }
         } catch (StoreUnavailableException e) {
             LOG.debug("a snapshot is being installed", e);
@@ -367,6 +367,6 @@ final class NodeObserver implements AutoCloseable {
 
     @Override
     public void close() {
-        looks.shutdownNow();
+        scheduler.shutdownNow();
     }
 }

@@ -2,9 +2,9 @@ package io.lattice.server.node;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.raft.member.GroupSettings;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
-import io.lattice.raft.member.GroupSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package io.lattice.server.node;
 
+import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.TelemetryPorts;
-import io.lattice.gateway.security.PortTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,9 +1,9 @@
 package io.lattice.server.node;
 
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.admission.Limit;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import java.util.List;

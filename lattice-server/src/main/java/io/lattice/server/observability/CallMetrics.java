@@ -1,7 +1,5 @@
 package io.lattice.server.observability;
 
-import io.lattice.raft.metrics.DurationHistogram;
-
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
@@ -13,6 +11,7 @@ import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
+import io.lattice.raft.metrics.DurationHistogram;
 import io.prometheus.client.Collector;
 import java.util.ArrayList;
 import java.util.Collection;

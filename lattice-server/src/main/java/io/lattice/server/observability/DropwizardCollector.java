@@ -1,9 +1,8 @@
 package io.lattice.server.observability;
 
-import io.lattice.raft.metrics.LibraryMetrics;
-
 import com.codahale.metrics.MetricFilter;
 import com.google.common.base.Ascii;
+import io.lattice.raft.metrics.LibraryMetrics;
 import io.prometheus.client.Collector;
 import io.prometheus.client.dropwizard.DropwizardExports;
 import io.prometheus.client.dropwizard.samplebuilder.SampleBuilder;

@@ -1,13 +1,11 @@
 package io.lattice.server.observability;
 
-import io.lattice.raft.metrics.PeerLink;
-
-import io.lattice.raft.metrics.DurationHistogram;
-
 import io.lattice.gateway.health.HealthChecks;
 import io.lattice.gateway.health.HealthChecks.Check;
 import io.lattice.gateway.health.HealthChecks.Count;
 import io.lattice.gateway.health.HealthChecks.Probe;
+import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.raft.metrics.PeerLink;
 import io.lattice.server.observability.NodeSnapshot.Consensus;
 import io.lattice.server.observability.NodeSnapshot.Identity;
 import io.lattice.server.observability.NodeSnapshot.Storage;

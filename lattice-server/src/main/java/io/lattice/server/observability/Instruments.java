@@ -1,10 +1,8 @@
 package io.lattice.server.observability;
 
-import io.lattice.raft.metrics.PeerLink;
-
-import io.lattice.raft.metrics.DurationHistogram;
-
 import io.lattice.gateway.health.HealthChecks;
+import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.raft.metrics.PeerLink;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;

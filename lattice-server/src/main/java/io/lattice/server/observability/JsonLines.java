@@ -1,13 +1,11 @@
 package io.lattice.server.observability;
 
-import io.lattice.gateway.audit.VisibleText;
-
-import io.lattice.gateway.audit.LogField;
-
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.google.gson.stream.JsonWriter;
+import io.lattice.gateway.audit.LogField;
+import io.lattice.gateway.audit.VisibleText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;

@@ -1,9 +1,7 @@
 package io.lattice.server.observability;
 
 import io.lattice.gateway.audit.VisibleText;
-
 import io.lattice.raft.metrics.DurationHistogram;
-
 import io.prometheus.client.Collector;
 import io.prometheus.client.Collector.MetricFamilySamples;
 import io.prometheus.client.Collector.MetricFamilySamples.Sample;

@@ -1,7 +1,6 @@
 package io.lattice.server.observability;
 
 import io.lattice.raft.metrics.DurationHistogram;
-
 import io.lattice.server.observability.NodeSnapshot.Consensus;
 import io.lattice.server.observability.NodeSnapshot.Tenant;
 import io.prometheus.client.Collector;

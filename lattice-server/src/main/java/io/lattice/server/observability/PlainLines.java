@@ -1,11 +1,10 @@
 package io.lattice.server.observability;
 
-import io.lattice.gateway.audit.VisibleText;
-
 import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
+import io.lattice.gateway.audit.VisibleText;
 
 /// Lays out the plain-text log: one line for each event, followed by the stack trace if there is
 /// one. Messages may contain what clients sent, so they are written as [VisibleText].

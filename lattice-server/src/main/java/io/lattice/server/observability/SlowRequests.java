@@ -1,11 +1,10 @@
 package io.lattice.server.observability;
 
-import io.lattice.gateway.audit.RequestIds;
-
 import static io.lattice.gateway.audit.LogField.keyValue;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.lattice.gateway.audit.RequestIds;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,11 +1,10 @@
 package io.lattice.server.observability;
 
-import io.lattice.raft.metrics.LibraryMetrics;
-
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.http.Limits;
+import io.lattice.raft.metrics.LibraryMetrics;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.exporter.common.TextFormat;
 import io.prometheus.client.hotspot.BufferPoolsExports;

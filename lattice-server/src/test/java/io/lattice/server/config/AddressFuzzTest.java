@@ -1,10 +1,9 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.wire.HostPort;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.lattice.gateway.wire.HostPort;
 import java.nio.charset.StandardCharsets;
 
 /// Any text is an address that reads the same again, or none.

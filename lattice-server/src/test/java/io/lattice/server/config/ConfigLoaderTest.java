@@ -1,10 +1,9 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.wire.HostPort;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Peer;
 import java.net.URI;

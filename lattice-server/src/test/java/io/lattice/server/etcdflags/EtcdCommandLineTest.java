@@ -3,11 +3,11 @@ package io.lattice.server.etcdflags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lattice.gateway.security.DevCertificates;
+import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.InitialState;
 import io.lattice.server.config.LatticeConfig;
-import io.lattice.gateway.security.DevCertificates;
-import io.lattice.gateway.security.TlsFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

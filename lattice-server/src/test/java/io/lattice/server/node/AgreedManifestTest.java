@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.server.config.LatticeConfig;
+import io.lattice.proto.command.ClusterMember;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.TestNode;
-import io.lattice.proto.command.ClusterMember;
+import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,16 +105,16 @@ class AgreedManifestTest {
         ClusterMember first = member(1, "n1", "http://host1:2380");
         ClusterMember second = member(2, "n2", "http://host2:2380");
         ClusterMember third = member(3, "n3", "http://host3:2380");
-        open().look(at(100, first, second), List.of());
+        open().poll(at(100, first, second), List.of());
 
         AgreedManifest after = open();
-        after.look(at(99, first), List.of());
+        after.poll(at(99, first), List.of());
 
         assertThat(voters(after)).containsExactly("n1", "n2");
         assertThat(after.isAgreed()).isFalse();
         assertThat(voters(open())).as("after another start").containsExactly("n1", "n2");
 
-        after.look(at(101, first, second, third), List.of());
+        after.poll(at(101, first, second, third), List.of());
 
         assertThat(voters(after)).containsExactly("n1", "n2", "n3");
         assertThat(after.isAgreed()).isTrue();
@@ -124,12 +124,12 @@ class AgreedManifestTest {
     void anotherLogBeginsWithLowerEntriesAndNewerMembers() throws Exception {
         ClusterMember first = member(1, "n1", "http://host1:2380");
         ClusterMember second = member(2, "n2", "http://host2:2380");
-        open().look(at(100, first), List.of());
+        open().poll(at(100, first), List.of());
 
         AgreedManifest.beginLog(
                 data.resolve("data"), open().current().groups().get(StandaloneManifest.GROUP));
         AgreedManifest after = open();
-        after.look(at(7, first, second), List.of());
+        after.poll(at(7, first, second), List.of());
 
         assertThat(voters(after)).containsExactly("n1", "n2");
     }
@@ -140,7 +140,7 @@ class AgreedManifestTest {
         LatticeNode.start(
                         PlainConfig.of(data, "n1", ports.getFirst().port(), ports.getLast().port()))
                 .stop();
-        open().look(at(100, member(2, "n2", "http://host2:2380")), List.of());
+        open().poll(at(100, member(2, "n2", "http://host2:2380")), List.of());
 
         AgreedManifest leaving = open();
         assertThat(voters(leaving)).containsExactly("n2");

@@ -10,16 +10,16 @@ class AppliedTotalsTest {
 
     @Test
     void theyGrowOverSnapshotsAndGroupsThatLeave() {
-        totals.look("a", () -> new Operations(5, 1, 0));
-        totals.look("b", () -> new Operations(10, 0, 2));
+        totals.poll("a", () -> new Operations(5, 1, 0));
+        totals.poll("b", () -> new Operations(10, 0, 2));
         assertThat(totals.sum()).isEqualTo(new Operations(15, 1, 2));
 
         // A store that is made of a snapshot counts from zero.
-        totals.look("a", () -> new Operations(2, 0, 0));
+        totals.poll("a", () -> new Operations(2, 0, 0));
         assertThat(totals.sum()).isEqualTo(new Operations(17, 1, 2));
 
         // "b" isn't looked at any more.
-        totals.look("a", () -> new Operations(3, 0, 0));
+        totals.poll("a", () -> new Operations(3, 0, 0));
         assertThat(totals.sum()).isEqualTo(new Operations(18, 1, 2));
     }
 }

@@ -13,8 +13,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
-import io.lattice.raft.TestNode;
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.JsonText;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.DeleteRangeResponse;
@@ -28,6 +27,7 @@ import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.raft.TestNode;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -89,7 +89,7 @@ final class LongAnswersTest {
                                 port,
                                 "[limits]\nresponse_bytes_max = 4194304"),
                         pool ->
-                                new AnswerMemory(
+                                new ResponseMemory(
                                         pool, Duration.ofMinutes(1), Duration.ofMillis(200)));
         channel = connect();
         Random random = new Random(1);

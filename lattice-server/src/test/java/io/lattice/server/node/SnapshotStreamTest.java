@@ -9,13 +9,13 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
-import io.lattice.raft.TestNode;
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
+import io.lattice.raft.TestNode;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.backup.SnapshotSummary;
 import java.io.OutputStream;
@@ -57,7 +57,7 @@ class SnapshotStreamTest {
                                 ports.getFirst().port(),
                                 ports.getLast().port(),
                                 "[limits]\nresponse_bytes_max = 8388608"),
-                        pool -> new AnswerMemory(pool, PATIENCE, PATIENCE));
+                        pool -> new ResponseMemory(pool, PATIENCE, PATIENCE));
         channel =
                 NettyChannelBuilder.forAddress("127.0.0.1", ports.getLast().port())
                         .usePlaintext()

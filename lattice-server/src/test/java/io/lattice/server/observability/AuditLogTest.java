@@ -1,9 +1,5 @@
 package io.lattice.server.observability;
 
-import io.lattice.gateway.audit.RequestIds;
-
-import io.lattice.gateway.audit.AuditLog;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -17,6 +13,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.lattice.gateway.audit.AuditLog;
+import io.lattice.gateway.audit.RequestIds;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthUserAddRequest;
 import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;

@@ -1,7 +1,5 @@
 package io.lattice.server.observability;
 
-import io.lattice.gateway.watch.WatchFrame;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -14,8 +12,8 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.health.NodeHealth;
+import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
@@ -24,6 +22,7 @@ import io.lattice.gateway.security.DevCertificates;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
+import io.lattice.gateway.watch.WatchFrame;
 import io.lattice.gateway.wire.PackedMessages;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;

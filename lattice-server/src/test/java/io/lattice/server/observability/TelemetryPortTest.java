@@ -1,11 +1,5 @@
 package io.lattice.server.observability;
 
-import io.lattice.raft.metrics.PeerLink;
-
-import io.lattice.raft.metrics.LibraryMetrics;
-
-import io.lattice.raft.metrics.DurationHistogram;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -16,6 +10,9 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
+import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.raft.metrics.LibraryMetrics;
+import io.lattice.raft.metrics.PeerLink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

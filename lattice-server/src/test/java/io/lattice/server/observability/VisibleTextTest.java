@@ -1,9 +1,5 @@
 package io.lattice.server.observability;
 
-import io.lattice.gateway.audit.VisibleText;
-
-import io.lattice.gateway.audit.AuditedFields;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -11,6 +7,8 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import io.lattice.gateway.audit.AuditedFields;
+import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import java.io.IOException;
 import java.io.PrintWriter;

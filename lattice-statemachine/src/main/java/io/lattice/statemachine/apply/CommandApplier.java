@@ -13,11 +13,11 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.lease.Lessor;
 import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.mvcc.WriteTxn;
-import io.lattice.statemachine.txn.AnswerRoom;
 import io.lattice.statemachine.txn.KeyOperations;
 import io.lattice.statemachine.txn.LeaseLookup;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.ResponseBudget;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.txn.TxnExecutor;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +47,7 @@ final class CommandApplier {
             Command command,
             LogPosition position,
             boolean wantsOutcome,
-            AnswerRoom room) {
+            ResponseBudget room) {
         int keyspace = command.getKeyspace();
         long before = batch.keyspace(keyspace).revision();
         Outcome outcome = apply(batch, command, position, wantsOutcome, room, keyspace);
@@ -61,7 +61,7 @@ final class CommandApplier {
             Command command,
             LogPosition position,
             boolean wantsOutcome,
-            AnswerRoom room,
+            ResponseBudget room,
             int keyspace) {
         Refusal forbidden = AlarmOperations.refusal(batch.keyspace(keyspace).alarms(), command);
         if (forbidden == null) {
@@ -103,7 +103,7 @@ final class CommandApplier {
     }
 
     private @Nullable Outcome put(
-            WriteTxn txn, PutRequest request, boolean wantsOutcome, AnswerRoom room) {
+            WriteTxn txn, PutRequest request, boolean wantsOutcome, ResponseBudget room) {
         if (request.getLease() != 0 && !leases.exists(txn.keyspace(), request.getLease())) {
             return new Outcome.Refused(Refusal.LEASE_NOT_FOUND);
         }
@@ -117,7 +117,7 @@ final class CommandApplier {
     }
 
     private @Nullable Outcome delete(
-            WriteTxn txn, DeleteRangeRequest request, boolean wantsOutcome, AnswerRoom room) {
+            WriteTxn txn, DeleteRangeRequest request, boolean wantsOutcome, ResponseBudget room) {
         DeleteRangeResponse.Builder response =
                 wantsOutcome ? DeleteRangeResponse.newBuilder() : null;
         KeyOperations.delete(txn, request, headers, response, room);
@@ -126,7 +126,7 @@ final class CommandApplier {
     }
 
     private @Nullable Outcome txn(
-            WriteTxn txn, TxnRequest request, boolean wantsOutcome, AnswerRoom room) {
+            WriteTxn txn, TxnRequest request, boolean wantsOutcome, ResponseBudget room) {
         Outcome outcome =
                 TxnExecutor.write(txn, request, leases, wantsOutcome ? headers : null, room);
         switch (outcome) {

@@ -12,15 +12,15 @@ import io.lattice.statemachine.mvcc.Change;
 import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.mvcc.HeaderCache;
 import io.lattice.statemachine.mvcc.KeyRange;
-import io.lattice.statemachine.mvcc.StoreState;
+import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.mvcc.SweepStep;
 import io.lattice.statemachine.mvcc.Sweeps;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.WriteBuffer;
-import io.lattice.statemachine.txn.AnswerRoom;
 import io.lattice.statemachine.txn.Outcome;
+import io.lattice.statemachine.txn.ResponseBudget;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -75,7 +75,7 @@ final class EntryApplier {
         this.applier = new CommandApplier(lessor, responseHeaders, tokens);
         this.limits = limits;
         this.buffer = store.newBuffer();
-        this.marked = StoreState.isMarked(store);
+        this.marked = StoreMetadata.isMarked(store);
     }
 
     Lessor lessor() {
@@ -102,7 +102,7 @@ final class EntryApplier {
     /// @param compactions the keyspaces in whose history there may be more to drop, and up to where they are compacted
     /// @param outcomes for each proposal those of its commands, or an empty list if they are of no interest
     record Applied(
-            StoreState after,
+            StoreMetadata after,
             @Nullable List<Change> changes,
             List<KeyRange> untold,
             Map<Integer, Long> compactions,
@@ -113,7 +113,7 @@ final class EntryApplier {
     /// @param before the state before it
     /// @param watched whether the changes are of interest
     Applied apply(
-            StoreState before,
+            StoreMetadata before,
             LogPosition position,
             CommandBatch batch,
             LongPredicate wantsOutcomes,
@@ -121,7 +121,7 @@ final class EntryApplier {
         records.begin(position.index());
         int lastTick = lastTick(batch);
         Map<Integer, Long> compactions = new HashMap<>();
-        StoreState swept = sweep(before, position.index(), lastTick >= 0, compactions);
+        StoreMetadata swept = sweep(before, position.index(), lastTick >= 0, compactions);
         try {
             return new Run(swept, position, lastTick, compactions, watched)
                     .apply(batch, wantsOutcomes);
@@ -145,8 +145,8 @@ final class EntryApplier {
         return last;
     }
 
-    private StoreState sweep(
-            StoreState before, long index, boolean ticks, Map<Integer, Long> compactions) {
+    private StoreMetadata sweep(
+            StoreMetadata before, long index, boolean ticks, Map<Integer, Long> compactions) {
         Sweeps sweeps = before.sweeps();
         if (sweeps.isEmpty() || sweeps.stepped() == index) {
             return before;
@@ -179,12 +179,12 @@ final class EntryApplier {
         /// Commands that an earlier process has applied.
         private final int done;
 
-        private final AnswerRoom room = new AnswerRoom();
+        private final ResponseBudget room = new ResponseBudget();
         private boolean parted;
         private EntryBatch entry;
 
         Run(
-                StoreState before,
+                StoreMetadata before,
                 LogPosition position,
                 int lastTick,
                 Map<Integer, Long> compactions,
@@ -193,13 +193,13 @@ final class EntryApplier {
             this.lastTick = lastTick;
             this.compactions = compactions;
             this.watched = watched;
-            this.done = begun ? 0 : StoreState.loadPart(store, position.index());
+            this.done = begun ? 0 : StoreMetadata.loadPart(store, position.index());
             begun = true;
             this.parted = done > 0;
             this.entry = begin(before);
         }
 
-        private EntryBatch begin(StoreState before) {
+        private EntryBatch begin(StoreMetadata before) {
             buffer.clear();
             EntryBatch next =
                     new EntryBatch(
@@ -237,7 +237,7 @@ final class EntryApplier {
                 }
                 outcomes.add(answers);
             }
-            StoreState after = entry.finish(position.term(), position.index());
+            StoreMetadata after = entry.finish(position.term(), position.index());
             operations = operations.plus(entry.operations());
             after.complete(buffer, !marked, parted);
             counts.write(buffer);
@@ -252,7 +252,7 @@ final class EntryApplier {
             if (commands <= lastTick || !entry.isLarge()) {
                 return;
             }
-            StoreState soFar = entry.finishPart(position.index(), commands);
+            StoreMetadata soFar = entry.finishPart(position.index(), commands);
             operations = operations.plus(entry.operations());
             counts.write(buffer);
             compactions.putAll(entry.compactions());

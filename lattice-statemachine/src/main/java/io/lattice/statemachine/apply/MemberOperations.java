@@ -5,7 +5,7 @@ import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.mvcc.EntryBatch;
-import io.lattice.statemachine.mvcc.StoreState;
+import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.txn.MemberChecks;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
@@ -78,7 +78,7 @@ final class MemberOperations {
 
     /// From now on what is written may be of a feature level. It never goes down.
     static void raiseLevel(EntryBatch batch, int level) {
-        StoreState.requireKnown(level);
+        StoreMetadata.requireKnown(level);
         if (level > batch.featureLevel()) {
             batch.raiseLevel(level);
         }

@@ -9,7 +9,7 @@ import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.mvcc.Compactor;
 import io.lattice.statemachine.mvcc.HeaderCache;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.mvcc.StoreState;
+import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
@@ -40,7 +40,7 @@ public final class StateStore implements AutoCloseable {
     private final Compactor compactor;
     private final KeyCounts counts;
     private final WatchHub watches;
-    private StoreState state;
+    private StoreMetadata state;
     private @Nullable Throwable failure;
     private volatile LogPosition applied;
     private volatile ReadView published;
@@ -57,7 +57,7 @@ public final class StateStore implements AutoCloseable {
         this.watches = watches;
         this.options = options;
         this.records = new RecordCache(options.recordCacheBytes());
-        this.state = StoreState.load(store);
+        this.state = StoreMetadata.load(store);
         this.counts = new KeyCounts(store);
         this.applier =
                 new EntryApplier(
@@ -148,7 +148,7 @@ public final class StateStore implements AutoCloseable {
         try {
             EntryApplier.Applied result =
                     applier.apply(state, position, batch, wantsOutcomes, watches.wantsChanges());
-            StoreState after = result.after();
+            StoreMetadata after = result.after();
             publish(after);
             watches.publish(after, result.changes(), result.untold());
             result.compactions()
@@ -194,7 +194,7 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    private void publish(StoreState after) {
+    private void publish(StoreMetadata after) {
         ReadView fresh = new ReadView(store.snapshot(), records, after, counts.newest());
         ReadView old = published;
         state = after;
@@ -255,7 +255,7 @@ public final class StateStore implements AutoCloseable {
             store.checkpoint(target);
         }
         try (RocksStore copy = RocksStore.openReadOnly(target, options)) {
-            StoreState held = StoreState.load(copy);
+            StoreMetadata held = StoreMetadata.load(copy);
             return new LogPosition(held.term(), held.index());
         }
     }

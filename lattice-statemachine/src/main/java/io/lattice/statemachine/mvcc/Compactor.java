@@ -50,7 +50,7 @@ public final class Compactor implements AutoCloseable {
     private volatile @Nullable Throwable failure;
 
     /// Starts the thread, and resumes what an earlier process left undone.
-    public Compactor(RocksStore store, StoreState state) {
+    public Compactor(RocksStore store, StoreMetadata state) {
         this.store = store;
         this.buffer = store.newBuffer();
         for (Keyspace keyspace : state.keyspaces().all()) {

@@ -35,7 +35,7 @@ public final class EntryBatch {
 
     private final WriteBuffer buffer;
     private final Overlay overlay;
-    private final StoreState before;
+    private final StoreMetadata before;
     private final LeaseLinks links;
     private final SweepLimits limits;
     private final Map<Integer, Keyspace> changed = new HashMap<>();
@@ -56,7 +56,7 @@ public final class EntryBatch {
             RecordCache records,
             KeyCounts counts,
             WriteBuffer buffer,
-            StoreState before,
+            StoreMetadata before,
             LeaseLinks links,
             SweepLimits limits) {
         this.buffer = buffer;
@@ -277,15 +277,15 @@ public final class EntryBatch {
     }
 
     /// Completes the batch with the position of the entry and returns the state that holds once it is written.
-    public StoreState finish(long term, long index) {
+    public StoreMetadata finish(long term, long index) {
         return finish(index, term, index);
     }
 
     /// Completes the batch with only the first commands of the entry: those that follow get a batch of their own.
     ///
     /// @param commands how many are done
-    public StoreState finishPart(long index, int commands) {
-        StoreState after = finish(index, before.term(), before.index());
+    public StoreMetadata finishPart(long index, int commands) {
+        StoreMetadata after = finish(index, before.term(), before.index());
         after.writePart(buffer, index, commands);
         return after;
     }
@@ -293,7 +293,7 @@ public final class EntryBatch {
     /// @param entry index of the entry
     /// @param term of the last entry that is applied whole
     /// @param index of that one
-    private StoreState finish(long entry, long term, long index) {
+    private StoreMetadata finish(long entry, long term, long index) {
         boolean outOfLine = overlay.emit(buffer, entry, links);
         Keyspaces keyspaces = before.keyspaces();
         for (Keyspace keyspace : changed.values()) {
@@ -302,8 +302,8 @@ public final class EntryBatch {
         }
         boolean begunOrChanged = sweeps() != before.sweeps();
         Sweeps sweeps = begunOrChanged ? sweeps().steppedBefore(entry) : sweeps();
-        StoreState after =
-                new StoreState(
+        StoreMetadata after =
+                new StoreMetadata(
                         term,
                         index,
                         keyspaces,

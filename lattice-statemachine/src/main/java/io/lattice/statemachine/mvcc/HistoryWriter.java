@@ -157,7 +157,7 @@ public final class HistoryWriter {
     public void finish(Keyspace counters, long droppedUpTo) {
         endBatch();
         boolean hasUsers = counters.auth() != AuthState.EMPTY;
-        StoreState.writeFormat(buffer, hasUsers, outOfLine);
+        StoreMetadata.writeFormat(buffer, hasUsers, outOfLine);
         if (hasUsers) {
             AuthRecords.write(buffer, keyspace, AuthState.EMPTY, counters.auth());
         }

@@ -32,7 +32,7 @@ final class Overlay {
     private final HeaderCache headers;
     private final RecordCache records;
     private final KeyCounts counts;
-    private final StoreState before;
+    private final StoreMetadata before;
     private Sweeps sweeps;
     private VisibleKeys visible;
     private final TreeMap<byte[], PendingKey> pending = new TreeMap<>(Arrays::compareUnsigned);
@@ -45,7 +45,7 @@ final class Overlay {
             HeaderCache headers,
             RecordCache records,
             KeyCounts counts,
-            StoreState before) {
+            StoreMetadata before) {
         this.store = store;
         this.before = before;
         this.sweeps = before.sweeps();

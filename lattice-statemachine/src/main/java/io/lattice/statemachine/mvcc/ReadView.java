@@ -32,13 +32,13 @@ public final class ReadView implements AutoCloseable {
 
     private final StoreSnapshot snapshot;
     private final RecordCache records;
-    private final StoreState state;
+    private final StoreMetadata state;
     private final EntryCounts counts;
 
     /// Binds a state and the counts of its keys to the snapshot taken right after it was written; takes over the snapshot's first
     /// reference.
     public ReadView(
-            StoreSnapshot snapshot, RecordCache records, StoreState state, EntryCounts counts) {
+            StoreSnapshot snapshot, RecordCache records, StoreMetadata state, EntryCounts counts) {
         this.snapshot = snapshot;
         this.records = records;
         this.state = state;

@@ -66,7 +66,7 @@ public final class SweepStep {
     /// @param keysMax how many keys to delete
     /// @param index of the log entry that comes next
     /// @return what there is when the batch is written
-    public Sweeps write(Sweeps sweeps, StoreState before, int keysMax, long index) {
+    public Sweeps write(Sweeps sweeps, StoreMetadata before, int keysMax, long index) {
         Sweep sweep = sweeps.all().getFirst();
         List<Left> keys = new ArrayList<>();
         int[] bytes = {0};

@@ -85,7 +85,7 @@ public final class QueryExecutor {
     /// @param sortBytesMax heap that a sort may take
     /// @param stopped asked now and then whether the answer isn't wanted any more; then reading ends with [ReadStoppedException]
     /// @throws RefusalException if the revision is compacted or in the future
-    /// @throws AnswerTooLargeException if there is too much to be sorted
+    /// @throws ResponseTooLargeException if there is too much to be sorted
     public LongAnswer longRange(
             int keyspace, RangeRequest request, long sortBytesMax, BooleanSupplier stopped) {
         requirePermitted(keyspace, request);
@@ -102,7 +102,7 @@ public final class QueryExecutor {
     /// @param sortBytesMax heap that sorts may take, all ranges together
     /// @param stopped as in [#longRange]
     /// @throws RefusalException if what the answer would have is compacted
-    /// @throws AnswerTooLargeException if there is too much to be sorted
+    /// @throws ResponseTooLargeException if there is too much to be sorted
     public LongAnswer applied(
             int keyspace,
             Command command,
@@ -112,7 +112,7 @@ public final class QueryExecutor {
         KeyReader reader = new StoppableReader(view.keyspace(keyspace), stopped);
         try {
             return AppliedAnswer.of(reader, command, before, headers, sortBytesMax);
-        } catch (AnswerTooLargeException e) {
+        } catch (ResponseTooLargeException e) {
             throw e.ofApplied();
         }
     }
@@ -168,7 +168,7 @@ public final class QueryExecutor {
     /// @param sortBytesMax heap that sorts may take, all ranges together
     /// @param stopped as there
     /// @throws RefusalException if a revision on the taken path is compacted or in the future
-    /// @throws AnswerTooLargeException if there is too much to be sorted
+    /// @throws ResponseTooLargeException if there is too much to be sorted
     public LongAnswer longTxn(
             int keyspace, TxnRequest request, long sortBytesMax, BooleanSupplier stopped) {
         requirePermitted(keyspace, request);

@@ -29,7 +29,7 @@ interface RangeSource {
     /// Looks the range over.
     ///
     /// @param sortBytesMax heap that a sort may take
-    /// @throws AnswerTooLargeException if sorting with that takes too many passes
+    /// @throws ResponseTooLargeException if sorting with that takes too many passes
     static RangeSource of(KeyReader reader, RangeRequest request, long sortBytesMax) {
         if (request.getCountOnly()) {
             return new CountOnly(RangeReader.count(reader, request));

@@ -113,7 +113,7 @@ final class SortedRange implements RangeSource {
         left = Math.min(passing[0], limit);
         double passes = (double) held[0] * left / Math.max(1, passing[0]) / heldBytesMax;
         if (passes > PASSES_MAX) {
-            throw new AnswerTooLargeException(
+            throw new ResponseTooLargeException(
                     "lattice: sorting this range takes %d MiB, allowed are %d MiB; narrow it, or sort by key"
                             .formatted(held[0] >> 20, (PASSES_MAX * heldBytesMax) >> 20));
         }

@@ -35,7 +35,7 @@ public final class KeyOperations {
             PutRequest request,
             ResponseHeaders headers,
             PutResponse.@Nullable Builder response,
-            AnswerRoom room) {
+            ResponseBudget room) {
         byte[] key = KeyCodec.current(txn.keyspace(), request.getKey());
         boolean ignores = request.getIgnoreValue() || request.getIgnoreLease();
         byte[] header = ignores ? txn.header(key) : null;
@@ -72,7 +72,7 @@ public final class KeyOperations {
             DeleteRangeRequest request,
             ResponseHeaders headers,
             DeleteRangeResponse.@Nullable Builder response,
-            AnswerRoom room) {
+            ResponseBudget room) {
         KeyRange range = KeyRange.of(txn.keyspace(), request.getKey(), request.getRangeEnd());
         if (response != null && request.getPrevKv()) {
             room.bound(txn).scan(range, txn.revision(), collect(response));

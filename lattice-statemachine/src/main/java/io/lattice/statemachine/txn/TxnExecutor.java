@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 public final class TxnExecutor {
     private final WriteTxn txn;
     private final @Nullable ResponseHeaders headers;
-    private final AnswerRoom room;
+    private final ResponseBudget room;
 
     /// @param headers null if nobody wants a response
-    private TxnExecutor(WriteTxn txn, @Nullable ResponseHeaders headers, AnswerRoom room) {
+    private TxnExecutor(WriteTxn txn, @Nullable ResponseHeaders headers, ResponseBudget room) {
         this.txn = txn;
         this.headers = headers;
         this.room = room;
@@ -40,7 +40,7 @@ public final class TxnExecutor {
             TxnRequest request,
             LeaseLookup leases,
             @Nullable ResponseHeaders headers,
-            AnswerRoom room) {
+            ResponseBudget room) {
         return new TxnExecutor(txn, headers, room).run(request, leases);
     }
 

@@ -105,7 +105,7 @@ public final class TxnWork {
         private final LongSupplier elapsedUnits;
 
         /// Applying stops building a response where this does.
-        private final KeyReader forResponse = new AnswerRoom().bound(this);
+        private final KeyReader forResponse = new ResponseBudget().bound(this);
 
         private long counted = fixedUnits();
         private long elapsed;

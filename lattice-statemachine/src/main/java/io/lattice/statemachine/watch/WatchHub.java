@@ -3,7 +3,7 @@ package io.lattice.statemachine.watch;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.Change;
 import io.lattice.statemachine.mvcc.KeyRange;
-import io.lattice.statemachine.mvcc.StoreState;
+import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.KeyCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,7 +31,7 @@ public final class WatchHub {
     private final Map<Integer, Feed> feeds = new HashMap<>();
     private volatile long recentBytesMax;
     private final int recentCountMax;
-    private @Nullable StoreState state;
+    private @Nullable StoreMetadata state;
     private volatile boolean wanted;
 
     public WatchHub() {
@@ -86,10 +86,11 @@ public final class WatchHub {
     ///
     /// @param changes what the entry changed, null if it was not recorded
     /// @param untold ranges in which deletions are missing among the changes
-    public void publish(StoreState after, @Nullable List<Change> changes, List<KeyRange> untold) {
+    public void publish(
+            StoreMetadata after, @Nullable List<Change> changes, List<KeyRange> untold) {
         List<Subscriber> woken = new ArrayList<>();
         synchronized (lock) {
-            StoreState before = state;
+            StoreMetadata before = state;
             state = after;
             if (feeds.isEmpty() || before == null) {
                 return;
@@ -135,7 +136,7 @@ public final class WatchHub {
 
     /// Whoever watches keys of a range has to look up what the entry did to them.
     private void leaveBehind(
-            KeyRange range, StoreState before, long index, List<Subscriber> woken) {
+            KeyRange range, StoreMetadata before, long index, List<Subscriber> woken) {
         Feed feed = feeds.get(KeyCodec.keyspaceOf(range.lower()));
         if (feed != null) {
             long last = before.keyspace(feed.keyspace).revision();
@@ -145,7 +146,7 @@ public final class WatchHub {
         }
     }
 
-    private void forgetRecent(KeyRange range, StoreState after) {
+    private void forgetRecent(KeyRange range, StoreMetadata after) {
         Feed feed = feeds.get(KeyCodec.keyspaceOf(range.lower()));
         if (feed != null) {
             feed.recent.restart(after.keyspace(feed.keyspace).revision() + 1);
@@ -153,7 +154,7 @@ public final class WatchHub {
     }
 
     /// Nobody recorded what changed: whoever was in step has to look it up.
-    private void skip(StoreState before, StoreState after, List<Subscriber> woken) {
+    private void skip(StoreMetadata before, StoreMetadata after, List<Subscriber> woken) {
         for (Feed feed : feeds.values()) {
             long last = before.keyspace(feed.keyspace).revision();
             long now = after.keyspace(feed.keyspace).revision();
@@ -167,10 +168,10 @@ public final class WatchHub {
 
     /// Goes on with another store, or with the first one. Watchers look up what they missed in it; what they had already
     /// been told of is not told again.
-    public void restart(StoreState opened) {
+    public void restart(StoreMetadata opened) {
         List<Subscriber> woken = new ArrayList<>();
         synchronized (lock) {
-            StoreState before = state;
+            StoreMetadata before = state;
             state = opened;
             if (before != null) {
                 for (Feed feed : feeds.values()) {
@@ -215,7 +216,7 @@ public final class WatchHub {
 
     /// The counters of a keyspace as last published. Caller holds the lock.
     Keyspace keyspaceState(int keyspace) {
-        StoreState current = state;
+        StoreMetadata current = state;
         return current == null ? Keyspace.empty(keyspace) : current.keyspace(keyspace);
     }
 

@@ -2,7 +2,7 @@ package io.lattice.statemachine.apply;
 
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.mvcc.StoreState;
+import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
@@ -38,7 +38,7 @@ public final class StoredBytes {
 
     private static void awaitCompactions(StateStore store) {
         try (ReadView view = store.view()) {
-            StoreState state = StoreState.load(view.stored());
+            StoreMetadata state = StoreMetadata.load(view.stored());
             for (Keyspace keyspace : state.keyspaces().all()) {
                 long compacted = keyspace.compactRevision();
                 store.compacted(keyspace.id(), state.sweeps().droppable(keyspace.id(), compacted))

@@ -36,7 +36,7 @@ class CompactorTest {
     @Test
     void anExceptionThatNobodyForesawIsItsFailureAndEndsTheWaiting() {
         try (RocksStore store = RocksStore.open(directory.resolve("db"), StoreOptions.defaults())) {
-            StoreState empty = StoreState.load(store);
+            StoreMetadata empty = StoreMetadata.load(store);
             WriteBuffer buffer = store.newBuffer();
             // No event has an empty value: decoding it runs out of the array.
             buffer.put(Family.EVENTS, KeyCodec.event(KEYSPACE, 2, 0), new byte[0]);
@@ -70,7 +70,7 @@ class CompactorTest {
             var _ = store.apply(new LogPosition(1, 0), twice, _ -> false);
         }
         try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults())) {
-            StoreState state = StoreState.load(store);
+            StoreMetadata state = StoreMetadata.load(store);
             byte[] last = KeyCodec.event(KEYSPACE, 3, keys - 1);
             byte[] event = Objects.requireNonNull(store.get(Family.EVENTS, last));
             write(store, last, new byte[0]);

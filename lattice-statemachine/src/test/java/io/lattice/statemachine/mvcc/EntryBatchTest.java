@@ -26,7 +26,7 @@ final class EntryBatchTest {
                             new RecordCache(0),
                             new KeyCounts(store),
                             store.newBuffer(),
-                            StoreState.load(store),
+                            StoreMetadata.load(store),
                             NoLeases.LINKS,
                             SweepLimits.DEFAULT);
             batch.keepChanges();

@@ -97,7 +97,7 @@ final class SweepStepTest {
             apply(store, puts("m", 100));
         }
         try (RocksStore store = RocksStore.open(root, StoreOptions.defaults())) {
-            StoreState state = StoreState.load(store);
+            StoreMetadata state = StoreMetadata.load(store);
             assertThat(state.sweeps().isEmpty()).isFalse();
             List<byte[]> ends = new ArrayList<>();
             SweepStep step =
@@ -129,12 +129,12 @@ final class SweepStepTest {
             apply(store, Proposal.newBuilder().addCommands(command(delete("a", "b"))));
         }
         try (RocksStore store = RocksStore.open(root, StoreOptions.defaults())) {
-            long behindDeletion = StoreState.load(store).keyspace(KEYSPACE).revision() + 1;
+            long behindDeletion = StoreMetadata.load(store).keyspace(KEYSPACE).revision() + 1;
             WriteBuffer buffer = store.newBuffer();
             byte[] compacted = ByteBuffer.allocate(Long.BYTES).putLong(behindDeletion).array();
             buffer.put(Family.META, KeyCodec.compactRevision(KEYSPACE), compacted);
             store.write(buffer);
-            StoreState state = StoreState.load(store);
+            StoreMetadata state = StoreMetadata.load(store);
             buffer.clear();
             SweepStep step =
                     new SweepStep(

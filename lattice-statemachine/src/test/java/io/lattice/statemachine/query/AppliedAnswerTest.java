@@ -90,7 +90,7 @@ final class AppliedAnswerTest {
                             driver.read(query ->
                                     query.applied(
                                             StoreDriver.KEYSPACE, command, before, 1, () -> false)))
-                    .isInstanceOf(AnswerTooLargeException.class)
+                    .isInstanceOf(ResponseTooLargeException.class)
                     .hasMessageStartingWith("lattice: the request was applied, but ")
                     .hasMessageContaining("sorting this range takes");
         }

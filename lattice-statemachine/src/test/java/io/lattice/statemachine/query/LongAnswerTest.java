@@ -108,7 +108,7 @@ final class LongAnswerTest {
         assertThatThrownBy(() ->
                         driver.read(
                                 q -> q.longRange(StoreDriver.KEYSPACE, request, 10, () -> false)))
-                .isInstanceOf(AnswerTooLargeException.class)
+                .isInstanceOf(ResponseTooLargeException.class)
                 .hasMessageContaining("narrow it");
     }
 

@@ -14,7 +14,7 @@ import io.lattice.proto.command.Proposal;
 import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
-import io.lattice.statemachine.mvcc.StoreState;
+import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
@@ -155,7 +155,7 @@ class CheckpointerTest {
     /// The last entry that a crash would leave.
     private long durable() {
         try (RocksStore copy = RocksStore.openReadOnly(storage.database(), OPTIONS)) {
-            return StoreState.load(copy).index();
+            return StoreMetadata.load(copy).index();
         }
     }
 }

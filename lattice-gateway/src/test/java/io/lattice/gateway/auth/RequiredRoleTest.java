@@ -10,7 +10,7 @@ import io.lattice.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class NeedTest {
+class RequiredRoleTest {
     /// A method that is added to the API is root's until somebody decides otherwise.
     @Test
     void theseAreForRootOnly() {
@@ -20,7 +20,7 @@ class NeedTest {
                         .map(ServiceDescriptor::getMethods)
                         .flatMap(methods -> methods.stream())
                         .map(MethodDescriptor::getFullMethodName)
-                        .filter(method -> Need.of(method) == Need.ROOT)
+                        .filter(method -> RequiredRole.of(method) == RequiredRole.ROOT)
                         .toList();
 
         assertThat(found)
@@ -43,8 +43,8 @@ class NeedTest {
     void everyUserMaySeeAlarms() {
         AlarmRequest.Builder request = AlarmRequest.newBuilder();
 
-        assertThat(Need.ROOT.of(request.build())).isEqualTo(Need.USER);
-        assertThat(Need.ROOT.of(request.setAction(AlarmAction.DEACTIVATE).build()))
-                .isEqualTo(Need.ROOT);
+        assertThat(RequiredRole.ROOT.of(request.build())).isEqualTo(RequiredRole.USER);
+        assertThat(RequiredRole.ROOT.of(request.setAction(AlarmAction.DEACTIVATE).build()))
+                .isEqualTo(RequiredRole.ROOT);
     }
 }

@@ -2,24 +2,24 @@ package io.lattice.raft.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.peer.FakePeers;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.StoredReply;
+import io.lattice.raft.peer.FakePeers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /// When a node tells that all voters have an entry.
-class StoredAnswersTest {
+class AllVotersAckTest {
     private static final long LATER = Long.MAX_VALUE / 4;
 
     private final FakeLeadershipView standing = new FakeLeadershipView();
     private final FakePeers peers = new FakePeers();
     private final AtomicLong storedByAll = new AtomicLong(10);
     private final List<String> told = new ArrayList<>();
-    private final StoredAnswers answers =
-            new StoredAnswers(
+    private final AllVotersAck answers =
+            new AllVotersAck(
                     standing, peers, () -> Durability.SYNC, storedByAll::get, 3, Runnable::run);
 
     private void await(long index) {
@@ -38,11 +38,11 @@ class StoredAnswersTest {
         assertThat(told).containsExactly("10 by 10");
 
         storedByAll.set(11);
-        answers.look();
+        answers.poll();
         assertThat(told).containsExactly("10 by 10", "11 by 11");
 
         storedByAll.set(20);
-        answers.look();
+        answers.poll();
         assertThat(told).containsExactly("10 by 10", "11 by 11", "12 by 20");
         assertThat(answers.tick(0)).isFalse();
     }
@@ -89,10 +89,10 @@ class StoredAnswersTest {
         FakePeers.Asked former = peers.next("n2");
 
         standing.follows("n3", 7);
-        answers.look();
+        answers.poll();
         FakePeers.Asked newer = peers.next("n3");
         former.callback().accept(null);
-        answers.look();
+        answers.poll();
 
         assertThat(peers.isQuiet()).as("n3 is still asked").isTrue();
         newer.callback().accept(stored(12));

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// nothing is done by it.
 ///
 /// @param agreed the same manifest if the cluster itself may change its members; null with a control plane
-record MemberCare(ManifestSource manifests, @Nullable AgreedManifest agreed) {
+record MembershipReconciler(ManifestSource manifests, @Nullable AgreedManifest agreed) {
     /// Takes the next step, if this node leads and there is one.
     void tend(HostedGroup group) {
         Manifest.Group wanted = manifests.current().groups().get(group.name());

@@ -5,16 +5,16 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.wire.LongMessage;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.statemachine.query.AnswerPart;
-import io.lattice.statemachine.query.AnswerTooLargeException;
 import io.lattice.statemachine.query.LongAnswer;
 import io.lattice.statemachine.query.QueryExecutor;
+import io.lattice.statemachine.query.ResponseTooLargeException;
 import java.io.IOException;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The one answer of a call, too large to be held: announced with its length, and written part by part.
-final class LongRead extends PacedRead {
+final class ChunkedUnaryRead extends ChunkedRead {
     private final ServerCallStreamObserver<?> call;
     private final BiFunction<QueryExecutor, BooleanSupplier, LongAnswer> question;
     private @Nullable LongAnswer answer;
@@ -22,13 +22,13 @@ final class LongRead extends PacedRead {
 
     /// @param question asked once there is memory for the answer, and told when it isn't wanted any more
     /// @param sortBytes heap that the answer may take for sorting
-    LongRead(
+    ChunkedUnaryRead(
             ServerCallStreamObserver<?> call,
-            Where where,
+            ReadContext context,
             BiFunction<QueryExecutor, BooleanSupplier, LongAnswer> question,
             StreamControl stream,
             long sortBytes) {
-        super(call, where, stream, sortBytes);
+        super(call, context, stream, sortBytes);
         this.call = call;
         this.question = question;
     }
@@ -37,7 +37,7 @@ final class LongRead extends PacedRead {
     void open(QueryExecutor query) {
         LongAnswer made = question.apply(query, this::isStopped);
         if (made.bytes() > LongMessage.BYTES_MAX) {
-            throw AnswerTooLargeException.forMessage(made.bytes(), LongMessage.BYTES_MAX);
+            throw ResponseTooLargeException.forMessage(made.bytes(), LongMessage.BYTES_MAX);
         }
         LongMessage message = new LongMessage((int) made.bytes());
         give(message);

@@ -2,11 +2,11 @@ package io.lattice.gateway.kv;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.lattice.raft.GroupHandle;
-import io.lattice.gateway.rpc.AnswerMemory;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
+import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// Steps run on the tenant's lane of the scan threads, one at a time. Whoever has news for it wakes it: the transport that has
 /// room, the client that goes, the memory that is there.
-abstract class PacedRead implements AnswerMemory.Holder {
-    private static final Logger LOG = LoggerFactory.getLogger(PacedRead.class);
+abstract class ChunkedRead implements ResponseMemory.Holder {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkedRead.class);
 
     /// What parts aim at. A record that is larger comes alone.
     static final int PART_BYTES = 128 << 10;
@@ -37,7 +37,7 @@ abstract class PacedRead implements AnswerMemory.Holder {
     private static final int PARTS_A_STEP = 8;
 
     private final ServerCallStreamObserver<?> call;
-    private final Where where;
+    private final ReadContext context;
     private final StreamControl stream;
     private final long claimedBytes;
     private final AtomicInteger wakes = new AtomicInteger();
@@ -49,7 +49,7 @@ abstract class PacedRead implements AnswerMemory.Holder {
     private volatile boolean gone;
 
     // Of the step that runs.
-    private AnswerMemory.@Nullable Claim claim;
+    private ResponseMemory.@Nullable Claim claim;
     private @Nullable ReadView view;
     private volatile @Nullable StateStore store;
     private boolean opened;
@@ -61,17 +61,17 @@ abstract class PacedRead implements AnswerMemory.Holder {
     /// @param lane runs the steps
     /// @param recordBytesMax of the largest record
     /// @param caller who may read only what its roles allow
-    record Where(
-            GroupHandle node,
+    record ReadContext(
+            GroupHandle group,
             Headers headers,
             int keyspace,
             Executor lane,
-            PacedReads reads,
+            ActiveReads reads,
             int recordBytesMax,
             Caller caller) {
         /// The same for a call.
-        Where of(Caller who) {
-            return new Where(node, headers, keyspace, lane, reads, recordBytesMax, who);
+        ReadContext of(Caller who) {
+            return new ReadContext(group, headers, keyspace, lane, reads, recordBytesMax, who);
         }
 
         QueryExecutor query(ReadView view) {
@@ -80,11 +80,15 @@ abstract class PacedRead implements AnswerMemory.Holder {
     }
 
     /// @param sortBytes heap that is needed beside a part on its way
-    PacedRead(ServerCallStreamObserver<?> call, Where where, StreamControl stream, long sortBytes) {
+    ChunkedRead(
+            ServerCallStreamObserver<?> call,
+            ReadContext context,
+            StreamControl stream,
+            long sortBytes) {
         this.call = call;
-        this.where = where;
+        this.context = context;
         this.stream = stream;
-        this.claimedBytes = 2 * PART_BYTES + where.recordBytesMax + sortBytes;
+        this.claimedBytes = 2 * PART_BYTES + context.recordBytesMax + sortBytes;
     }
 
     /// Begins to read.
@@ -97,10 +101,10 @@ abstract class PacedRead implements AnswerMemory.Holder {
 
     /// Has it read what is stored now, however long it waits for memory. Before it is woken.
     final void keepView() {
-        StateStore current = where.node.store();
+        StateStore current = context.group.store();
         view = current.view();
         store = current;
-        where.reads.add(this);
+        context.reads.add(this);
     }
 
     /// Goes on, soon. Any thread.
@@ -128,7 +132,7 @@ abstract class PacedRead implements AnswerMemory.Holder {
     }
 
     /// Ends the read if the store is to be replaced, which waits for all views.
-    final void look() {
+    final void poll() {
         if (isStoreGone()) {
             cutOff = ErrorMapper.status(new StoreUnavailableException("it is being replaced"));
             wake();
@@ -142,12 +146,12 @@ abstract class PacedRead implements AnswerMemory.Holder {
 
     private boolean isStoreGone() {
         StateStore read = store;
-        return read != null && !where.node.isCurrent(read);
+        return read != null && !context.group.isCurrent(read);
     }
 
     private void submit() {
         try {
-            where.lane.execute(this::run);
+            context.lane.execute(this::run);
         } catch (RejectedExecutionException e) {
             // Only ends, which is quick.
             cutOff = ErrorMapper.status(e);
@@ -182,9 +186,9 @@ abstract class PacedRead implements AnswerMemory.Holder {
         } else if (reason != null) {
             fail(reason);
         } else if (!over) {
-            AnswerMemory.Claim mine = claim;
+            ResponseMemory.Claim mine = claim;
             if (mine == null) {
-                mine = where.reads.memory().of(where.keyspace).claim(claimedBytes, this);
+                mine = context.reads.memory().of(context.keyspace).claim(claimedBytes, this);
                 claim = mine;
             }
             if (mine.isHeld()) {
@@ -201,10 +205,10 @@ abstract class PacedRead implements AnswerMemory.Holder {
             keepView();
         }
         opened = true;
-        open(where.query(Objects.requireNonNull(view)));
+        open(context.query(Objects.requireNonNull(view)));
     }
 
-    private void send(AnswerMemory.Claim mine) throws IOException {
+    private void send(ResponseMemory.Claim mine) throws IOException {
         int parts = 0;
         while (call.isReady() && parts < PARTS_A_STEP) {
             if (!sendNext()) {
@@ -240,7 +244,7 @@ abstract class PacedRead implements AnswerMemory.Holder {
 
     private void end() {
         over = true;
-        where.reads.remove(this);
+        context.reads.remove(this);
         store = null;
         ReadView held = view;
         view = null;

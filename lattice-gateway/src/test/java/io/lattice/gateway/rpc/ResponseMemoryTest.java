@@ -2,23 +2,23 @@ package io.lattice.gateway.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.TestPools;
-import io.lattice.gateway.admission.Limit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-final class AnswerMemoryTest {
+final class ResponseMemoryTest {
     private final Pool pool = TestPools.of(Limit.RESPONSE_BYTES, 100);
-    private final AnswerMemory memory =
-            new AnswerMemory(pool, Duration.ofDays(1), Duration.ofMillis(-1));
+    private final ResponseMemory memory =
+            new ResponseMemory(pool, Duration.ofDays(1), Duration.ofMillis(-1));
     private final List<String> told = new ArrayList<>();
 
-    private AnswerMemory.Holder holder(String name) {
-        return new AnswerMemory.Holder() {
+    private ResponseMemory.Holder holder(String name) {
+        return new ResponseMemory.Holder() {
             @Override
             public void granted() {
                 told.add(name);
@@ -33,9 +33,9 @@ final class AnswerMemoryTest {
 
     @Test
     void claimsWaitInTheOrderOfComing() {
-        AnswerMemory.Claim first = memory.of(1).claim(60, holder("a"));
-        AnswerMemory.Claim second = memory.of(1).claim(60, holder("b"));
-        AnswerMemory.Claim third = memory.of(1).claim(30, holder("c"));
+        ResponseMemory.Claim first = memory.of(1).claim(60, holder("a"));
+        ResponseMemory.Claim second = memory.of(1).claim(60, holder("b"));
+        ResponseMemory.Claim third = memory.of(1).claim(30, holder("c"));
         assertThat(told).containsExactly("a");
 
         first.release();
@@ -50,9 +50,9 @@ final class AnswerMemoryTest {
 
     @Test
     void whoStopsWaitingHoldsNobodyUp() {
-        AnswerMemory.Claim first = memory.of(1).claim(60, holder("a"));
-        AnswerMemory.Claim second = memory.of(1).claim(100, holder("b"));
-        AnswerMemory.Claim third = memory.of(1).claim(40, holder("c"));
+        ResponseMemory.Claim first = memory.of(1).claim(60, holder("a"));
+        ResponseMemory.Claim second = memory.of(1).claim(100, holder("b"));
+        ResponseMemory.Claim third = memory.of(1).claim(40, holder("c"));
 
         second.release();
 
@@ -64,16 +64,16 @@ final class AnswerMemoryTest {
 
     @Test
     void clientsHaveLessTimeWhileOthersWait() {
-        AnswerMemory.Claim paused = memory.of(1).claim(60, holder("a"));
-        AnswerMemory.Claim working = memory.of(1).claim(40, holder("b"));
+        ResponseMemory.Claim paused = memory.of(1).claim(60, holder("a"));
+        ResponseMemory.Claim working = memory.of(1).claim(40, holder("b"));
         paused.awaitClient();
         working.awaitClient();
         working.work();
-        memory.look();
+        memory.poll();
         assertThat(told).containsExactly("a", "b");
 
-        AnswerMemory.Claim next = memory.of(1).claim(10, holder("c"));
-        memory.look();
+        ResponseMemory.Claim next = memory.of(1).claim(10, holder("c"));
+        memory.poll();
 
         assertThat(told).containsExactly("a", "b", "a is overdue");
         assertThat(next.isHeld()).isFalse();
@@ -83,10 +83,10 @@ final class AnswerMemoryTest {
     void aTenantDoesNotWaitBehindAnotherAndKeepsItsTimeWithinItsReserve() {
         pool.divide(Map.of(1, "a", 2, "b"));
         memory.of(1).claim(75, holder("a")).awaitClient();
-        AnswerMemory.Claim waiting = memory.of(1).claim(10, holder("more of a"));
+        ResponseMemory.Claim waiting = memory.of(1).claim(10, holder("more of a"));
 
         memory.of(2).claim(25, holder("b")).awaitClient();
-        memory.look();
+        memory.poll();
 
         assertThat(waiting.isHeld()).isFalse();
         assertThat(told).containsExactly("a", "b", "a is overdue");
@@ -94,14 +94,14 @@ final class AnswerMemoryTest {
 
     @Test
     void whatCouldNotWaitMakesMemoryShort() {
-        AnswerMemory.Claim noted = memory.of(1).note(101, holder("a"));
+        ResponseMemory.Claim noted = memory.of(1).note(101, holder("a"));
 
-        memory.look();
+        memory.poll();
 
         assertThat(told).containsExactly("a is overdue");
         noted.release();
         memory.of(1).note(100, holder("b"));
-        memory.look();
+        memory.poll();
         assertThat(told).containsExactly("a is overdue");
     }
 }

@@ -12,15 +12,15 @@ import java.util.function.LongConsumer;
 /// @param <T> response message of the call and of its command
 /// @param applied takes the response if the command was applied
 /// @param unanswered makes the response if the command was applied without one, given the newest revision before
-public record CommandAnswer<T>(Reply<T> reply, Consumer<T> applied, LongConsumer unanswered)
+public record CommandResponder<T>(Reply<T> reply, Consumer<T> applied, LongConsumer unanswered)
         implements Proposer.Completion {
     /// Of a command whose response is small.
-    public CommandAnswer(Reply<T> reply, Consumer<T> applied) {
+    public CommandResponder(Reply<T> reply, Consumer<T> applied) {
         this(reply, applied, _ -> reply.fail(ErrorMapper.status(Refusal.ANSWER_LOST)));
     }
 
     /// Sends the response as it is.
-    public CommandAnswer(Reply<T> reply) {
+    public CommandResponder(Reply<T> reply) {
         this(reply, reply::ok);
     }
 

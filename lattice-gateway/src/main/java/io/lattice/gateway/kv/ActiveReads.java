@@ -1,6 +1,6 @@
 package io.lattice.gateway.kv;
 
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -10,20 +10,20 @@ import java.util.concurrent.TimeUnit;
 /// store open, and what it shows from being compacted away.
 ///
 /// Thread-safe.
-public final class PacedReads {
-    private static final long LOOK_MS = 1_000;
+public final class ActiveReads {
+    private static final long POLL_MS = 1_000;
 
-    private final AnswerMemory memory;
-    private final Set<PacedRead> open = ConcurrentHashMap.newKeySet();
+    private final ResponseMemory memory;
+    private final Set<ChunkedRead> open = ConcurrentHashMap.newKeySet();
 
     /// @param timer looks after them once a second
-    public PacedReads(AnswerMemory memory, ScheduledExecutorService timer) {
+    public ActiveReads(ResponseMemory memory, ScheduledExecutorService timer) {
         this.memory = memory;
-        var _ = timer.scheduleWithFixedDelay(this::look, LOOK_MS, LOOK_MS, TimeUnit.MILLISECONDS);
+        var _ = timer.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
     }
 
     /// Shared with all that clients take slowly.
-    public AnswerMemory memory() {
+    public ResponseMemory memory() {
         return memory;
     }
 
@@ -32,11 +32,11 @@ public final class PacedReads {
         return memory.bytesMax() / 4;
     }
 
-    void add(PacedRead read) {
+    void add(ChunkedRead read) {
         open.add(read);
     }
 
-    void remove(PacedRead read) {
+    void remove(ChunkedRead read) {
         open.remove(read);
     }
 
@@ -45,8 +45,8 @@ public final class PacedReads {
         return open.size();
     }
 
-    private void look() {
-        memory.look();
-        open.forEach(PacedRead::look);
+    private void poll() {
+        memory.poll();
+        open.forEach(ChunkedRead::poll);
     }
 }

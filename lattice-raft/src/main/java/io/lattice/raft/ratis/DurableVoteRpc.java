@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// candidate without a pause after failures.
 ///
 /// @param services Ratis' own
-record VotesFirst(
+record DurableVoteRpc(
         GrpcServicesImpl services,
         StoredVotes votes,
         ElectionGuard elections,
@@ -34,7 +34,7 @@ record VotesFirst(
                 Proxy.newProxyInstance(
                         GrpcServices.class.getClassLoader(),
                         new Class<?>[] {GrpcServices.class},
-                        new VotesFirst(
+                        new DurableVoteRpc(
                                 services,
                                 votes,
                                 elections,
@@ -46,8 +46,8 @@ record VotesFirst(
         return of(rpc).services;
     }
 
-    static VotesFirst of(RaftServerRpc rpc) {
-        return (VotesFirst) Proxy.getInvocationHandler(rpc);
+    static DurableVoteRpc of(RaftServerRpc rpc) {
+        return (DurableVoteRpc) Proxy.getInvocationHandler(rpc);
     }
 
     @Override

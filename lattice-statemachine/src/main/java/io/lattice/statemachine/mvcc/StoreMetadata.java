@@ -38,7 +38,7 @@ import java.util.Map;
 /// @param agreedMembers who the members are, once they were changed
 /// @param outOfLine whether the store has had values that lie out of line, see [LiveRecords]
 /// @param featureLevel what all members understand, see [FeatureLevel]
-public record StoreState(
+public record StoreMetadata(
         long term,
         long index,
         Keyspaces keyspaces,
@@ -58,8 +58,8 @@ public record StoreState(
     /// The same layout with values that lie out of line, which earlier versions would take for records without one.
     private static final int FORMAT_OUT_OF_LINE = 3;
 
-    private static final StoreState EMPTY =
-            new StoreState(
+    private static final StoreMetadata EMPTY =
+            new StoreMetadata(
                     0,
                     -1,
                     Keyspaces.NONE,
@@ -73,7 +73,7 @@ public record StoreState(
     /// Reads the state of an opened store.
     ///
     /// @throws StorageException if the store was written in another format or its bookkeeping is damaged
-    public static StoreState load(StoreReader store) {
+    public static StoreMetadata load(StoreReader store) {
         byte[] format = store.get(Family.META, KeyCodec.formatVersion());
         if (format == null) {
             requireNoKeys(store);
@@ -97,7 +97,7 @@ public record StoreState(
                 }
             }
         }
-        return new StoreState(
+        return new StoreMetadata(
                 getLong(position, 0),
                 getLong(position, Long.BYTES),
                 loader.keyspaces(),
@@ -159,7 +159,7 @@ public record StoreState(
     }
 
     /// Whether there is what an earlier version doesn't understand whatever is being deleted, and the state before lacked.
-    boolean needsNewerFormatThan(StoreState before) {
+    boolean needsNewerFormatThan(StoreMetadata before) {
         return (haveUsersOrMembers() && !before.haveUsersOrMembers())
                 || (outOfLine && !before.outOfLine);
     }
@@ -183,8 +183,8 @@ public record StoreState(
     }
 
     /// The same content with other sweeps, after a step of theirs.
-    public StoreState withSweeps(Sweeps after) {
-        return new StoreState(
+    public StoreMetadata withSweeps(Sweeps after) {
+        return new StoreMetadata(
                 term,
                 index,
                 keyspaces,
@@ -202,8 +202,8 @@ public record StoreState(
     }
 
     /// The same content at a later position.
-    public StoreState at(long newTerm, long newIndex) {
-        return new StoreState(
+    public StoreMetadata at(long newTerm, long newIndex) {
+        return new StoreMetadata(
                 newTerm,
                 newIndex,
                 keyspaces,

@@ -1,36 +1,36 @@
 package io.lattice.gateway.watch;
 
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.statemachine.watch.EventBatch;
 import io.lattice.statemachine.watch.WatchEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a stream has loaded or sent and its client has not read, as [AnswerMemory] counts it. Large
+/// What a stream has loaded or sent and its client has not read, as [ResponseMemory] counts it. Large
 /// events wait for their memory before they are loaded, since a tenant may have any number of
 /// streams with different ones. Small messages are counted after they are sent. Belongs to the
 /// stream's thread.
-final class UntakenMemory {
+final class UnreadEventMemory {
     private static final int LARGE_BYTES = 64 << 10;
 
     /// The multiple of its share from which a tenant's small messages wait for memory too.
     private static final double CROWDED_FACTOR = 1.5;
 
-    private final AnswerMemory.Account memory;
-    private final AnswerMemory.Holder holder;
+    private final ResponseMemory.Account memory;
+    private final ResponseMemory.Holder holder;
 
     /// For the events that are loaded or sent next.
-    private AnswerMemory.@Nullable Claim next;
+    private ResponseMemory.@Nullable Claim next;
 
-    private AnswerMemory.@Nullable Claim untaken;
+    private ResponseMemory.@Nullable Claim untaken;
 
     /// @param resume continues the stream when there is memory for what comes next
     /// @param drop ends the stream: its client reads nothing, and the memory is needed
-    UntakenMemory(
-            AnswerMemory.Account memory, StreamThread thread, Runnable resume, Runnable drop) {
+    UnreadEventMemory(
+            ResponseMemory.Account memory, StreamThread thread, Runnable resume, Runnable drop) {
         this.memory = memory;
         this.holder =
-                new AnswerMemory.Holder() {
+                new ResponseMemory.Holder() {
                     @Override
                     public void granted() {
                         thread.later(resume);

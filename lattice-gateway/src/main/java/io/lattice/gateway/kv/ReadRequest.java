@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// What a call wants to read, checked already, and the ways to answer it.
 ///
 /// @param <A> response
-interface Question<A extends MessageLite> {
+interface ReadRequest<A extends MessageLite> {
     /// Whether [#inMemory] may have an answer.
     default boolean isSingleKey() {
         return false;
@@ -31,11 +31,13 @@ interface Question<A extends MessageLite> {
     @Nullable A atOnce(QueryExecutor query, int keyspace, long bytesMax);
 
     /// Answers while the client takes it.
-    PacedRead inParts(
-            ServerCallStreamObserver<A> call, PacedRead.Where where, StreamControl stream);
+    ChunkedRead inParts(
+            ServerCallStreamObserver<A> call,
+            ChunkedRead.ReadContext context,
+            StreamControl stream);
 
     /// A Range.
-    record OfRange(RangeRequest request) implements Question<RangeResponse> {
+    record OfRange(RangeRequest request) implements ReadRequest<RangeResponse> {
         @Override
         public boolean isSingleKey() {
             return request.getRangeEnd().isEmpty();
@@ -52,52 +54,52 @@ interface Question<A extends MessageLite> {
         }
 
         @Override
-        public PacedRead inParts(
+        public ChunkedRead inParts(
                 ServerCallStreamObserver<RangeResponse> call,
-                PacedRead.Where where,
+                ChunkedRead.ReadContext context,
                 StreamControl stream) {
-            long sortBytes = RangeReader.isSorted(request) ? where.reads().sortBytes() : 0;
-            return new LongRead(
+            long sortBytes = RangeReader.isSorted(request) ? context.reads().sortBytes() : 0;
+            return new ChunkedUnaryRead(
                     call,
-                    where,
+                    context,
                     (query, stopped) ->
-                            query.longRange(where.keyspace(), request, sortBytes, stopped),
+                            query.longRange(context.keyspace(), request, sortBytes, stopped),
                     stream,
                     sortBytes);
         }
     }
 
     /// A txn that only reads.
-    record OfTxn(TxnRequest request) implements Question<TxnResponse> {
+    record OfTxn(TxnRequest request) implements ReadRequest<TxnResponse> {
         @Override
         public @Nullable TxnResponse atOnce(QueryExecutor query, int keyspace, long bytesMax) {
             return query.readOnlyTxn(keyspace, request, bytesMax);
         }
 
         @Override
-        public PacedRead inParts(
+        public ChunkedRead inParts(
                 ServerCallStreamObserver<TxnResponse> call,
-                PacedRead.Where where,
+                ChunkedRead.ReadContext context,
                 StreamControl stream) {
-            long sortBytes = where.reads().sortBytes();
-            return new LongRead(
+            long sortBytes = context.reads().sortBytes();
+            return new ChunkedUnaryRead(
                     call,
-                    where,
+                    context,
                     (query, stopped) ->
-                            query.longTxn(where.keyspace(), request, sortBytes, stopped),
+                            query.longTxn(context.keyspace(), request, sortBytes, stopped),
                     stream,
                     sortBytes);
         }
     }
 
     /// A RangeStream.
-    record OfStream(RangeRequest request) implements Question<RangeStreamResponse> {
+    record OfStream(RangeRequest request) implements ReadRequest<RangeStreamResponse> {
         @Override
         public @Nullable RangeStreamResponse atOnce(
                 QueryExecutor query, int keyspace, long bytesMax) {
             // With the same chunks as if it were longer, and so as etcd.
             Iterator<RangeResponse> chunks =
-                    query.rangeStream(keyspace, request, PacedRead.PART_BYTES);
+                    query.rangeStream(keyspace, request, ChunkedRead.PART_BYTES);
             RangeResponse only = chunks.next();
             return chunks.hasNext()
                     ? null
@@ -105,11 +107,11 @@ interface Question<A extends MessageLite> {
         }
 
         @Override
-        public PacedRead inParts(
+        public ChunkedRead inParts(
                 ServerCallStreamObserver<RangeStreamResponse> call,
-                PacedRead.Where where,
+                ChunkedRead.ReadContext context,
                 StreamControl stream) {
-            return new StreamedRead(call, where, request, stream);
+            return new StreamedRead(call, context, request, stream);
         }
     }
 }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Memory for the answers to the commands of one log entry, which exist until they are sent. What is applied doesn't depend on
 /// it. Apply thread only.
-public final class AnswerRoom {
+public final class ResponseBudget {
     /// More is made while its client takes it, so that applying isn't held up by it.
     private static final long COMMAND_BYTES_MAX = 2 << 20;
 

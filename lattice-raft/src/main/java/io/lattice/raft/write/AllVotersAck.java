@@ -1,10 +1,10 @@
 package io.lattice.raft.write;
 
-import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.StoredRequest;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// The leader knows what each voter has. Another node asks it, once at a time, for the first index that somebody waits for.
 ///
 /// Thread-safe. Callers are told on the applying thread, on the ticker, or on `completions`.
-public final class StoredAnswers {
+public final class AllVotersAck {
     /// What is told when time is up.
     private static final long LATE = -1;
 
@@ -55,7 +55,7 @@ public final class StoredAnswers {
     private final AtomicLong bytes = new AtomicLong();
 
     /// Whether somebody is about to look.
-    private final AtomicBoolean looking = new AtomicBoolean();
+    private final AtomicBoolean polling = new AtomicBoolean();
 
     /// @param told of the index that all voters have, or of [#LATE]
     private record Held(long index, long deadlineNanos, LongConsumer told) {}
@@ -63,7 +63,7 @@ public final class StoredAnswers {
     /// @param wanted what the group has; asked for each proposal
     /// @param storedByAll index up to which all voters have the log on disk, as the leader knows
     /// @param heldMax answers that may be held back; beyond that writes are refused
-    public StoredAnswers(
+    public AllVotersAck(
             LeadershipView raft,
             PeerSender peers,
             Supplier<Durability> wanted,
@@ -102,7 +102,7 @@ public final class StoredAnswers {
                 pending.completion().done(outcome);
             }
         }
-        look();
+        poll();
     }
 
     /// Doesn't keep the command, whose value may be large.
@@ -145,7 +145,7 @@ public final class StoredAnswers {
     /// Tells another node when all voters have the log up to an index, or 0 when time is up.
     public void await(long index, long deadlineNanos, LongConsumer told) {
         hold(new Held(index, deadlineNanos, stored -> told.accept(Math.max(stored, 0))));
-        look();
+        poll();
     }
 
     private void hold(Held answer) {
@@ -161,16 +161,16 @@ public final class StoredAnswers {
 
     /// A voter may have stored more. On a thread that may hold Ratis' locks.
     public void stored() {
-        if (waiting > 0 && looking.compareAndSet(false, true)) {
+        if (waiting > 0 && polling.compareAndSet(false, true)) {
             completions.execute(() -> {
-                looking.set(false);
-                look();
+                polling.set(false);
+                poll();
             });
         }
     }
 
     /// Looks whether answers can be given now.
-    void look() {
+    void poll() {
         if (waiting == 0) {
             return;
         }
@@ -208,7 +208,7 @@ public final class StoredAnswers {
                     if (stored >= index) {
                         completions.execute(() -> {
                             release(stored);
-                            look();
+                            poll();
                         });
                     }
                 });
@@ -235,7 +235,7 @@ public final class StoredAnswers {
             return false;
         }
         giveUp(answer -> nowNanos - answer.deadlineNanos() >= 0);
-        look();
+        poll();
         return waiting > 0;
     }
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Turns alone, before a server that answers when the test says so.
 @Timeout(60)
-class AppendsInTurnTest {
+class SerializedAppendsTest {
     private final RaftGroupId group = RaftGroupId.valueOf(new UUID(1, 1));
     private final List<Long> begun = new CopyOnWriteArrayList<>();
     private final List<CompletableFuture<AppendEntriesReplyProto>> answers =
@@ -52,9 +52,9 @@ class AppendsInTurnTest {
     /// Comes while a request is being appended.
     private volatile @Nullable RequestVoteRequestProto ballot;
 
-    private volatile Thread looking = Thread.currentThread();
+    private volatile Thread polling = Thread.currentThread();
     private final RaftServer turns =
-            AppendsInTurn.before(
+            SerializedAppends.before(
                     server(),
                     new ElectionGuard((_, _, _) -> true),
                     _ -> installing,
@@ -105,7 +105,7 @@ class AppendsInTurnTest {
 
     private CompletableFuture<AppendEntriesReplyProto> begin(AppendEntriesRequestProto request)
             throws IOException {
-        looking = Thread.currentThread();
+        polling = Thread.currentThread();
         begun.add(request.getServerRequest().getCallId());
         if (ballot != null) {
             var _ = turns.requestVote(ballot);
@@ -273,20 +273,20 @@ class AppendsInTurnTest {
     void whatChangesTheRoleOrTheTermIsLookedAtElsewhere() throws Exception {
         AppendEntriesRequestProto heartbeat = request(0, group, 0);
         turns.appendEntriesAsync(heartbeat);
-        assertThat(looking).isSameAs(Thread.currentThread());
+        assertThat(polling).isSameAs(Thread.currentThread());
 
         AppendEntriesRequestProto later = heartbeat.toBuilder().setLeaderTerm(6).build();
         CompletableFuture<AppendEntriesReplyProto> newTerm = turns.appendEntriesAsync(later);
         promptly().until(() -> answers.size() == 2);
-        assertThat(looking).isNotSameAs(Thread.currentThread());
+        assertThat(polling).isNotSameAs(Thread.currentThread());
         answer(1);
         assertThat(newTerm.get(30, TimeUnit.SECONDS).getMatchIndex()).isZero();
 
         following = false;
-        looking = Thread.currentThread();
+        polling = Thread.currentThread();
         CompletableFuture<AppendEntriesReplyProto> newLeader = send(3);
         promptly().until(() -> answers.size() == 3);
-        assertThat(looking).isNotSameAs(Thread.currentThread());
+        assertThat(polling).isNotSameAs(Thread.currentThread());
         answer(2);
         assertThat(newLeader.get(30, TimeUnit.SECONDS).getMatchIndex()).isEqualTo(3);
     }
@@ -294,7 +294,7 @@ class AppendsInTurnTest {
     @Test
     void oneTooManyFailsAndTheOthersKeepTheirTurns() throws Exception {
         List<CompletableFuture<AppendEntriesReplyProto>> replies = new ArrayList<>();
-        for (long call = 0; call <= AppendsInTurn.WAITING_MAX; call++) {
+        for (long call = 0; call <= SerializedAppends.WAITING_MAX; call++) {
             replies.add(send(call));
         }
 

@@ -1,22 +1,22 @@
 package io.lattice.gateway.kv;
 
-import io.lattice.gateway.rpc.AnswerMemory;
+import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the answer of a write, which is there when the write is applied, until its client has taken it. Thread-safe.
-final class LargeAnswer {
+final class LargeResponse {
     /// Smaller ones aren't counted.
     private static final int BYTES_MIN = 64 << 10;
 
-    private final AnswerMemory.Account memory;
+    private final ResponseMemory.Account memory;
     private final StreamControl stream;
-    private final AtomicReference<AnswerMemory.@Nullable Claim> claim = new AtomicReference<>();
+    private final AtomicReference<ResponseMemory.@Nullable Claim> claim = new AtomicReference<>();
     private volatile boolean closed;
 
     /// @param stream of the call, which is ended if the client takes nothing while others need the memory
-    LargeAnswer(AnswerMemory.Account memory, StreamControl stream) {
+    LargeResponse(ResponseMemory.Account memory, StreamControl stream) {
         this.memory = memory;
         this.stream = stream;
     }
@@ -38,7 +38,7 @@ final class LargeAnswer {
     }
 
     private void release() {
-        AnswerMemory.Claim held = claim.getAndSet(null);
+        ResponseMemory.Claim held = claim.getAndSet(null);
         if (held != null) {
             held.release();
         }

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Who may call a method while authentication is on.
-enum Need {
+enum RequiredRole {
     /// Everybody; and what is about keys or users, where the state that answers decides.
     NOTHING,
     /// Whoever says who it is.
@@ -15,7 +15,7 @@ enum Need {
     /// Users with the role root.
     ROOT;
 
-    private static final Map<String, Need> BY_METHOD =
+    private static final Map<String, RequiredRole> BY_METHOD =
             Stream.of(
                             needing(
                                     NOTHING,
@@ -61,17 +61,17 @@ enum Need {
                     .flatMap(entries -> entries.entrySet().stream())
                     .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
 
-    private static Map<String, Need> needing(Need need, String... methods) {
+    private static Map<String, RequiredRole> needing(RequiredRole need, String... methods) {
         return Stream.of(methods).collect(Collectors.toMap(method -> method, _ -> need));
     }
 
     /// What a method needs by its full name. One that isn't listed needs root.
-    static Need of(String method) {
+    static RequiredRole of(String method) {
         return BY_METHOD.getOrDefault(method, ROOT);
     }
 
     /// What this request needs of such a method: to see alarms is less than to change them.
-    Need of(Object request) {
+    RequiredRole of(Object request) {
         return request instanceof AlarmRequest alarm && alarm.getAction() == AlarmAction.GET
                 ? USER
                 : this;

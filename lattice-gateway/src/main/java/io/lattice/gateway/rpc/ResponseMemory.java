@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// the claims that wait. Clients that read nothing are cut off, sooner if their memory is needed.
 ///
 /// Thread-safe. Holders are notified without a lock, on threads that have other things to do.
-public final class AnswerMemory {
+public final class ResponseMemory {
     private final Pool pool;
     private final Duration patience;
     private final Duration patienceWhenShort;
@@ -42,14 +42,14 @@ public final class AnswerMemory {
 
     /// @param patience how long a client may read nothing
     /// @param patienceWhenShort the same while its memory is needed
-    public AnswerMemory(Pool pool, Duration patience, Duration patienceWhenShort) {
+    public ResponseMemory(Pool pool, Duration patience, Duration patienceWhenShort) {
         this.pool = pool;
         this.patience = patience;
         this.patienceWhenShort = patienceWhenShort;
     }
 
     /// Gives clients five minutes, and ten seconds while their memory is needed.
-    public AnswerMemory(Pool pool) {
+    public ResponseMemory(Pool pool) {
         this(pool, Duration.ofMinutes(5), Duration.ofSeconds(10));
     }
 
@@ -88,7 +88,7 @@ public final class AnswerMemory {
         }
 
         private Claim enqueue(Claim claim) {
-            synchronized (AnswerMemory.this) {
+            synchronized (ResponseMemory.this) {
                 waiting.add(claim);
                 withWaiting.add(this);
                 anyWaiting = true;
@@ -159,14 +159,14 @@ public final class AnswerMemory {
 
         /// Returns whether the memory is there.
         public boolean isHeld() {
-            synchronized (AnswerMemory.this) {
+            synchronized (ResponseMemory.this) {
                 return held.contains(this);
             }
         }
 
         /// Starts the time that the client has to read what it was sent.
         public void awaitClient() {
-            synchronized (AnswerMemory.this) {
+            synchronized (ResponseMemory.this) {
                 awaits = true;
                 sinceNanos = System.nanoTime();
             }
@@ -174,7 +174,7 @@ public final class AnswerMemory {
 
         /// Stops the client's time while the node works.
         public void work() {
-            synchronized (AnswerMemory.this) {
+            synchronized (ResponseMemory.this) {
                 awaits = false;
             }
         }
@@ -182,7 +182,7 @@ public final class AnswerMemory {
         /// Corrects a held claim once the real size is known.
         public void resize(long realBytes) {
             long change;
-            synchronized (AnswerMemory.this) {
+            synchronized (ResponseMemory.this) {
                 change = held.contains(this) ? realBytes - bytes : 0;
                 bytes += change;
             }
@@ -191,7 +191,7 @@ public final class AnswerMemory {
 
         /// Gives the memory or the place back. Further calls do nothing.
         public void release() {
-            synchronized (AnswerMemory.this) {
+            synchronized (ResponseMemory.this) {
                 if (held.remove(this)) {
                     account.share.release(bytes);
                 } else if (account.waiting.remove(this) && account.waiting.isEmpty()) {
@@ -211,7 +211,7 @@ public final class AnswerMemory {
     }
 
     /// Notifies the holders whose clients are overdue. Must be called periodically.
-    public void look() {
+    public void poll() {
         List<Claim> overdue = new ArrayList<>();
         synchronized (this) {
             long now = System.nanoTime();

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 /// Heartbeats don't wait for turns. Nothing is lost by taking turns: the leader proposes one entry at a time anyway, and a
 /// follower that catches up has the next request at hand. A request that finds too many waiting fails, and the leader
 /// sends it again.
-final class AppendsInTurn {
+final class SerializedAppends {
     /// More than a leader leaves unanswered, so only repetitions can fill it.
     static final int WAITING_MAX = 32;
 
@@ -83,7 +83,7 @@ final class AppendsInTurn {
         }
     }
 
-    private AppendsInTurn(
+    private SerializedAppends(
             RaftServer server,
             ElectionGuard elections,
             Predicate<RaftGroupId> installing,
@@ -110,8 +110,8 @@ final class AppendsInTurn {
             Predicate<RaftGroupId> installing,
             Duration forgottenAfter,
             Consumer<RaftGroupId> stored) {
-        AppendsInTurn turns =
-                new AppendsInTurn(server, elections, installing, forgottenAfter, stored);
+        SerializedAppends turns =
+                new SerializedAppends(server, elections, installing, forgottenAfter, stored);
         return (RaftServer)
                 Proxy.newProxyInstance(
                         RaftServer.class.getClassLoader(),
