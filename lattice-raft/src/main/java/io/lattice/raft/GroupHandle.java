@@ -55,7 +55,7 @@ public final class GroupHandle {
     private final ReadIndex readIndex;
     private final LatticeStateMachine stateMachine;
     private final Leadership leadership;
-    private final PeerSender peers;
+    private final PeerQueries peers;
     private final RaftMetrics metrics;
     private final @Nullable PeerSchemes schemes;
     private volatile Agreement agreed = Agreement.NONE;
@@ -81,7 +81,7 @@ public final class GroupHandle {
         this.readIndex = readIndex;
         this.stateMachine = stateMachine;
         this.leadership = leadership;
-        this.peers = peers;
+        this.peers = new PeerQueries(view, peers, this::members);
         this.metrics = metrics;
     }
 
@@ -93,7 +93,10 @@ public final class GroupHandle {
         return readIndex;
     }
 
-    public RaftView view() {
+    /// Returns the requests that this member can send to the others.
+public PeerQueries peers() { return peers; }
+
+public RaftView view() {
         return view;
     }
 
@@ -158,26 +161,6 @@ public final class GroupHandle {
         return renewer;
     }
 
-    /// Asks the leader to renew leases, with those that other nodes ask for.
-    ///
-    /// @param callback runs once, on any thread
-    public void askToRenew(RenewRequest request, Consumer<RenewReply> callback) {
-        String leader = view.leader();
-        // This node may lead without being ready.
-        if (leader == null || leader.equals(view.raftId())) {
-            callback.accept(LeaseRenewer.UNDECIDED);
-            return;
-        }
-        peers.send(
-                leader,
-                PeerRequest.newBuilder().setRenew(request),
-                reply ->
-                        callback.accept(
-                                reply != null && reply.hasRenew()
-                                        ? reply.getRenew()
-                                        : LeaseRenewer.UNDECIDED));
-    }
-
     /// Has other members told what this node's data hashes to.
     public void hashBy(DataHasher dataHasher) {
         hasher = dataHasher;
@@ -187,45 +170,9 @@ public final class GroupHandle {
         return hasher;
     }
 
-    /// Asks another member for the hash of a part of its data. One of a version that doesn't know the question can't tell.
-    ///
-    /// @param raftId its identity, as in [#members]
-    /// @param callback runs once, on any thread
-    public void askForHash(String raftId, HashRequest request, Consumer<HashReply> callback) {
-        peers.send(
-                raftId,
-                PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setHash(request)),
-                reply ->
-                        callback.accept(
-                                reply != null && reply.hasHash()
-                                        ? reply.getHash()
-                                        : DataHasher.UNKNOWN));
-    }
-
     /// Hands leadership to the best follower if this node leads.
     public void giveUpLeadership() {
         var _ = leadership.leave();
-    }
-
-    /// Measures how long the other members take to answer.
-    ///
-    /// @param asked identities that are left out; those that are asked join them
-    public void measureRoundTrips(Set<String> asked) {
-        for (Member member : members()) {
-            if (!member.raftId().equals(view.raftId()) && asked.add(member.raftId())) {
-                long began = System.nanoTime();
-                peers.send(
-                        member.raftId(),
-                        PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()),
-                        reply -> {
-                            if (reply != null) {
-                                PeerTraffic.to(member.address())
-                                        .roundTrips()
-                                        .record(System.nanoTime() - began);
-                            }
-                        });
-            }
-        }
     }
 
     /// A control plane's manifest names the members, whatever they agreed on before there was one.
@@ -276,102 +223,6 @@ public final class GroupHandle {
     /// The members of the [#agreement].
     public AgreedMembers agreedMembers() {
         return agreement().members();
-    }
-
-    /// Asks members whether they have the group open.
-    ///
-    /// @param raftIds their identities
-    /// @param timeoutNanos who hasn't answered by then doesn't
-    /// @return those that answered, this node included if it is among them; never fails
-    public CompletableFuture<Set<String>> answering(Collection<String> raftIds, long timeoutNanos) {
-        Set<String> answered = ConcurrentHashMap.newKeySet();
-        List<CompletableFuture<Void>> all = new ArrayList<>();
-        for (String raftId : raftIds) {
-            if (raftId.equals(view.raftId())) {
-                answered.add(raftId);
-                continue;
-            }
-            CompletableFuture<Void> one = new CompletableFuture<>();
-            all.add(one);
-            peers.send(
-                    raftId,
-                    PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setRaftId(raftId)),
-                    reply -> {
-                        if (reply != null && reply.getTerm().getTerm() > 0) {
-                            answered.add(raftId);
-                        }
-                        one.complete(null);
-                    });
-        }
-        return CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
-                .completeOnTimeout(null, timeoutNanos, TimeUnit.NANOSECONDS)
-                .thenApply(_ -> Set.copyOf(answered));
-    }
-
-    /// Whether a majority of the voters answers.
-    ///
-    /// @param timeoutNanos who hasn't answered by then doesn't
-    /// @return never fails
-    public CompletableFuture<Boolean> hasMajority(long timeoutNanos) {
-        Voters voters = view.voters();
-        return answering(voters.all(), timeoutNanos).thenApply(voters::isMajority);
-    }
-
-    /// Whether a member doesn't answer and the others are a majority of the voters without it: stopping it changes nothing.
-    ///
-    /// @param timeoutNanos who hasn't answered by then doesn't
-    /// @return never fails
-    public CompletableFuture<Boolean> isDispensable(String raftId, long timeoutNanos) {
-        Voters voters = view.voters();
-        Set<String> asked = voters.all();
-        asked.add(raftId);
-        return answering(asked, timeoutNanos)
-                .thenApply(answered -> !answered.contains(raftId) && voters.isMajority(answered));
-    }
-
-    /// Asks the other voters whether a node is no member any more, this one or another. Only a leader that proves to be one says so.
-    ///
-    /// @param timeoutNanos who hasn't answered by then doesn't say so
-    /// @return never fails
-    public CompletableFuture<Boolean> isOut(String raftId, long timeoutNanos) {
-        CompletableFuture<Boolean> out = new CompletableFuture<>();
-        List<CompletableFuture<Void>> all = new ArrayList<>();
-        for (String voter : view.voters().current()) {
-            if (!voter.equals(raftId)) {
-                CompletableFuture<Void> one = new CompletableFuture<>();
-                all.add(one);
-                peers.send(
-                        voter,
-                        PeerRequest.newBuilder()
-                                .setLeave(LeaveRequest.newBuilder().setRaftId(raftId)),
-                        reply -> {
-                            if (reply != null && reply.getLeave().getGone()) {
-                                out.complete(true);
-                            }
-                            one.complete(null);
-                        });
-            }
-        }
-        var _ =
-                CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
-                        .thenRun(() -> out.complete(false));
-        return out.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
-    }
-
-    /// Asks a member whether it has the log on disk up to an index, and would vote.
-    ///
-    /// @param timeoutNanos after which the answer is no
-    /// @return never fails
-    public CompletableFuture<Boolean> isReadyToVote(String raftId, long index, long timeoutNanos) {
-        CompletableFuture<Boolean> ready = new CompletableFuture<>();
-        peers.probe(
-                raftId,
-                reply ->
-                        ready.complete(
-                                reply != null
-                                        && reply.getProbe().getMayVote()
-                                        && reply.getProbe().getStored() >= index));
-        return ready.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
     }
 
     /// Returns the log index of the current configuration if that is committed and names an identity as a

@@ -139,7 +139,7 @@ class RaftGroupTest {
 
     private static boolean isDispensable(TestNode asked, TestNode member) {
         return asked.handle()
-                .isDispensable(member.handle().view().raftId(), TimeUnit.SECONDS.toNanos(5))
+                .peers().isDispensable(member.handle().view().raftId(), TimeUnit.SECONDS.toNanos(5))
                 .join();
     }
 

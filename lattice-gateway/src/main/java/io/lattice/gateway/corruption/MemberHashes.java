@@ -181,7 +181,7 @@ final class MemberHashes implements DataHasher {
             if (!member.raftId().equals(self) && !silent.containsKey(member.raftId())) {
                 CompletableFuture<HashReply> reply = new CompletableFuture<>();
                 asked.put(member.raftId(), reply);
-                group.askForHash(member.raftId(), own.request, reply::complete);
+                group.peers().askForHash(member.raftId(), own.request, reply::complete);
             }
         }
         Map<String, Integer> hashes = new HashMap<>(Map.of(self, own.hashed.hash()));

@@ -223,7 +223,7 @@ public final class GroupRenewals {
 
         @Override
         public void ask(RenewRequest request, Consumer<RenewReply> callback) {
-            group.askToRenew(request, callback);
+            group.peers().askToRenew(request, callback);
         }
     }
 }

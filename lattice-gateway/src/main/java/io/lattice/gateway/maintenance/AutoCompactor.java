@@ -1,5 +1,6 @@
 package io.lattice.gateway.maintenance;
 
+import java.time.Duration;
 import static io.lattice.gateway.audit.LogField.keyValue;
 
 import io.lattice.cp.policy.CompactionPolicy;
@@ -30,44 +31,29 @@ import org.slf4j.LoggerFactory;
 /// compaction, with etcd's words in the log.
 ///
 /// Started and stopped once. Looks run on one thread at a time.
-public final class AutoCompactor implements AutoCloseable {
+public final class AutoCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
-    private static final long POLL_MS = 500;
+    /// The pause between two calls of [#poll].
+    public static final Duration POLL_PAUSE = Duration.ofMillis(500);
 
     private final GroupHandle group;
     private final Supplier<List<Tenant>> tenants;
     private final LongSupplier clock;
-    private final ScheduledExecutorService scheduler;
-    private final Consumer<Throwable> died;
     private final Map<Integer, History> histories = new HashMap<>();
-    private @Nullable ScheduledFuture<?> polling;
-    private volatile boolean stopping;
 
     /// @param tenants asked at each look, since policies may change
     /// @param clock nanoseconds that never go back
-    /// @param scheduler shared by all groups
-    /// @param died told if looking fails for a reason that nobody expects: histories would grow without bounds
     public AutoCompactor(
             GroupHandle group,
             Supplier<List<Tenant>> tenants,
-            LongSupplier clock,
-            ScheduledExecutorService scheduler,
-            Consumer<Throwable> died) {
+            LongSupplier clock) {
         this.group = group;
         this.tenants = tenants;
         this.clock = clock;
-        this.scheduler = scheduler;
-        this.died = died;
     }
 
-    /// Begins to look.
-    public void start() {
-        polling =
-                scheduler.scheduleWithFixedDelay(
-                        this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
-    }
-
-    private void poll() {
+    /// Proposes the compactions that are due, if this node leads. Must be called periodically.
+    public void poll() {
         try {
             boolean leads = group.view().isReadyLeader();
             for (Tenant tenant : tenants.get()) {
@@ -79,11 +65,6 @@ public final class AutoCompactor implements AutoCloseable {
         } catch (StoreUnavailableException e) {
             // A snapshot is being installed, so this node doesn't lead; or it stops.
             LOG.debug("not looking at histories", e);
-        } catch (RuntimeException | Error e) {
-            // The store closes under our feet when the node stops.
-            if (!stopping) {
-                died.accept(e);
-            }
         }
     }
 
@@ -178,15 +159,6 @@ public final class AutoCompactor implements AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(nanos) + "ms";
     }
 
-    /// Stops. What is under way is the proposer's to end.
-    @Override
-    public void close() {
-        stopping = true;
-        ScheduledFuture<?> started = polling;
-        if (started != null) {
-            started.cancel(false);
-        }
-    }
 
     /// What is known of one tenant's. Owned by the thread that looks.
     private static final class History {

@@ -91,7 +91,7 @@ final class MemberChanges {
         GroupHandle raft = directory.raft();
         long committed = raft.view().committedIndex();
         return ask(
-                        () -> raft.isReadyToVote(raftId.get(), committed, PATIENCE_NANOS),
+                        () -> raft.peers().isReadyToVote(raftId.get(), committed, PATIENCE_NANOS),
                         System.nanoTime() + PATIENCE_NANOS)
                 .thenCompose(ready -> ready ? make(change) : refused(Refusal.LEARNER_NOT_READY));
     }
@@ -163,11 +163,11 @@ final class MemberChanges {
     /// One that is dispensable may count a while longer.
     private CompletableFuture<Void> removed(String raftId, long deadlineNanos) {
         GroupHandle raft = directory.raft();
-        return raft.isDispensable(raftId, PATIENCE_NANOS)
+        return raft.peers().isDispensable(raftId, PATIENCE_NANOS)
                 .thenCompose(dispensable ->
                         dispensable
                                 ? done(true)
-                                : ask(() -> raft.isOut(raftId, PATIENCE_NANOS), deadlineNanos))
+                                : ask(() -> raft.peers().isOut(raftId, PATIENCE_NANOS), deadlineNanos))
                 .thenCompose(MemberChanges::inTime);
     }
 
@@ -189,7 +189,7 @@ final class MemberChanges {
         OptionalLong index = raft.voterAt(raftId);
         return index.isEmpty()
                 ? done(false)
-                : raft.isReadyToVote(raftId, index.getAsLong(), PATIENCE_NANOS);
+                : raft.peers().isReadyToVote(raftId, index.getAsLong(), PATIENCE_NANOS);
     }
 
     /// Asks again and again until the answer is yes, and answers no when time is up.

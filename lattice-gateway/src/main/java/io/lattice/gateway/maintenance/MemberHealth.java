@@ -33,7 +33,7 @@ final class MemberHealth {
     /// Whether there is any use in waiting for a majority. Never fails.
     CompletableFuture<Boolean> mayChange() {
         return strict
-                ? directory.raft().hasMajority(PATIENCE_NANOS)
+                ? directory.raft().peers().hasMajority(PATIENCE_NANOS)
                 : CompletableFuture.completedFuture(true);
     }
 
@@ -83,7 +83,7 @@ final class MemberHealth {
                         // A member that still fetches the data has no vote yet.
                         .filter(raftId -> directory.raft().view().isVoter(raftId))
                         .toList();
-        return directory.raft().answering(raftIds, PATIENCE_NANOS);
+        return directory.raft().peers().answering(raftIds, PATIENCE_NANOS);
     }
 
     private static List<ClusterMember> voters(AgreedMembers members) {

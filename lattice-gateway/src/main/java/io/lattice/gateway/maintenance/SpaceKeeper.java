@@ -47,7 +47,8 @@ import org.slf4j.LoggerFactory;
 /// Started and stopped once. Polls run on one thread, reclaiming on another.
 public final class SpaceKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceKeeper.class);
-    private static final long POLL_MS = 200;
+    /// The pause between two calls of [#poll].
+    public static final Duration POLL_PAUSE = Duration.ofMillis(200);
 
     /// What isn't applied fails by itself.
     private static final Duration UNBOUNDED = Duration.ofDays(1);
@@ -64,42 +65,26 @@ public final class SpaceKeeper implements AutoCloseable {
     private final GroupHandle group;
     private final SpaceReclaimer reclaimer;
     private final LongSupplier memberId;
-    private final Consumer<Throwable> died;
     private final Supplier<List<Tenant>> tenants;
     private final Map<Integer, Space> spaces = new ConcurrentHashMap<>();
-    private final ScheduledExecutorService scheduler;
     private final ExecutorService reclaims = OnDemandThread.named("lattice-reclaim");
-    private @Nullable ScheduledFuture<?> polling;
     private long flushedNanos = System.nanoTime() - FLUSH_INTERVAL_NANOS;
-    private volatile boolean stopping;
 
     /// @param tenants asked at each look, since quotas may change
     /// @param memberId in whose name alarms are raised
-    /// @param scheduler shared by all groups
-    /// @param died told if looking fails for a reason that nobody expects: tenants would store without bounds
     public SpaceKeeper(
             GroupHandle group,
             SpaceReclaimer reclaimer,
             Supplier<List<Tenant>> tenants,
-            LongSupplier memberId,
-            ScheduledExecutorService scheduler,
-            Consumer<Throwable> died) {
-        this.scheduler = scheduler;
+            LongSupplier memberId) {
         this.group = group;
         this.reclaimer = reclaimer;
         this.memberId = memberId;
-        this.died = died;
         this.tenants = tenants;
     }
 
-    /// Begins to look.
-    public void start() {
-        polling =
-                scheduler.scheduleWithFixedDelay(
-                        this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
-    }
-
-    private void poll() {
+    /// Measures each tenant, and raises or clears its alarm. Must be called periodically.
+    public void poll() {
         try {
             StateStore store = group.store();
             for (Tenant tenant : tenants.get()) {
@@ -114,11 +99,6 @@ public final class SpaceKeeper implements AutoCloseable {
         } catch (StoreUnavailableException e) {
             // A snapshot is being installed, or the node stops.
             LOG.debug("not measuring what tenants store", e);
-        } catch (RuntimeException | Error e) {
-            // The store closes under our feet when the node stops.
-            if (!stopping) {
-                died.accept(e);
-            }
         }
     }
 
@@ -332,11 +312,6 @@ public final class SpaceKeeper implements AutoCloseable {
     /// Stops. What is under way is the proposer's and the store's to end.
     @Override
     public void close() {
-        stopping = true;
-        ScheduledFuture<?> started = polling;
-        if (started != null) {
-            started.cancel(false);
-        }
         reclaims.shutdownNow();
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.gateway.rpc;
 
+import java.time.Duration;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -41,12 +42,12 @@ public final class CorruptMember implements ServerInterceptor {
                     LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(),
                     LeaseGrpc.getLeaseRevokeMethod().getFullMethodName());
 
-    private static final long POLL_MS = 500;
+    /// The pause between two calls of [#poll].
+    public static final Duration POLL_PAUSE = Duration.ofMillis(500);
 
     private final GroupHandle group;
     private final Headers headers;
     private final EndableStreams streams = new EndableStreams();
-    private @Nullable ScheduledFuture<?> polling;
 
     /// Goes by the alarms of a group.
     ///
@@ -56,12 +57,8 @@ public final class CorruptMember implements ServerInterceptor {
         this.headers = headers;
     }
 
-    /// Begins to look for streams that have to end.
-    public void start(ScheduledExecutorService timer) {
-        polling = timer.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
-    }
-
-    private void poll() {
+    /// Ends the streams of keyspaces whose data is corrupt here. Must be called periodically.
+    public void poll() {
         streams.end(this::isCorrupt, CORRUPT);
     }
 
@@ -78,14 +75,6 @@ public final class CorruptMember implements ServerInterceptor {
         } catch (StoreUnavailableException e) {
             LOG.trace("whoever reads will hear that there is no store now", e);
             return false;
-        }
-    }
-
-    /// Looks no more.
-    public void stop() {
-        ScheduledFuture<?> started = polling;
-        if (started != null) {
-            started.cancel(false);
         }
     }
 

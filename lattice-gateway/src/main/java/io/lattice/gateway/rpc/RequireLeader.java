@@ -38,7 +38,6 @@ public final class RequireLeader implements ServerInterceptor {
     private final BooleanSupplier hasLeader;
     private final EndableStreams streams = new EndableStreams();
 
-    private @Nullable ScheduledFuture<?> polling;
 
     /// Only the timer's thread writes it.
     private volatile int misses;
@@ -48,21 +47,8 @@ public final class RequireLeader implements ServerInterceptor {
         this.hasLeader = hasLeader;
     }
 
-    /// Begins to look for the leader, once an election timeout.
-    public void start(ScheduledExecutorService timer, Duration electionTimeout) {
-        long nanos = electionTimeout.toNanos();
-        polling = timer.scheduleWithFixedDelay(this::poll, nanos, nanos, TimeUnit.NANOSECONDS);
-    }
-
-    /// Looks no more.
-    public void stop() {
-        ScheduledFuture<?> started = polling;
-        if (started != null) {
-            started.cancel(false);
-        }
-    }
-
-    void poll() {
+    /// Ends the streams that require a leader if there has long been none. Must be called once per election timeout.
+    public void poll() {
         int missesNow = hasLeader.getAsBoolean() ? 0 : misses + 1;
         misses = missesNow;
         if (missesNow >= MISSES_MAX) {

@@ -1,5 +1,7 @@
 package io.lattice.server.node;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.ManifestSource;
@@ -52,6 +54,8 @@ import org.jspecify.annotations.Nullable;
 /// A Raft group on this node: its member, what it does by itself, and etcd's services for the tenants that it holds. To them
 /// it is a whole etcd. Started and stopped once.
 final class HostedGroup {
+private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
+
     /// etcd refuses larger messages than this beyond its request limit.
     static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
 
@@ -71,15 +75,13 @@ final class HostedGroup {
     private final LevelRaiser levels;
     private final LeaseTicker leaseTicker;
     private final SpaceKeeper spaceKeeper;
-    private final AutoCompactor autoCompactor;
     private final CorruptionCheck corruptionCheck;
     private final CorruptMember corruptMember;
     private final LeaseService leases;
     private final WaitingCalls waiting;
     private final WatchService watches;
-    private final RequireLeader requireLeader;
     private final Authentication authentication;
-    private final Future<?> accessPolls;
+    private final List<PeriodicTask> tasks;
     private final TenantPools tenantPools;
     private final List<ServerServiceDefinition> services;
     private final TenantRouter.Services methods;
@@ -105,6 +107,11 @@ final class HostedGroup {
             Passwords passwords,
             ScheduledExecutorService scheduler,
             BiConsumer<String, Throwable> fatal) {
+        /// Returns a task whose failure ends the process.
+        PeriodicTask vital(String name, Duration pause, Runnable poll) {
+            return new PeriodicTask(scheduler, pause, poll, e -> fatal.accept(name + " failed", e));
+        }
+
         RequestLimits limits(String group) {
             return new RequestLimits(
                     config.limits().requestBytes(),
@@ -150,16 +157,12 @@ final class HostedGroup {
                         raft,
                         new SpaceReclaimer(raft),
                         () -> node.tenants().get().of(name),
-                        headers::memberId,
-                        node.scheduler(),
-                        e -> node.fatal().accept("the measuring of what tenants store failed", e));
-        this.autoCompactor =
+                        headers::memberId);
+        AutoCompactor autoCompactor =
                 new AutoCompactor(
                         raft,
                         () -> node.tenants().get().of(name),
-                        System::nanoTime,
-                        node.scheduler(),
-                        e -> node.fatal().accept("the automatic compaction failed", e));
+                        System::nanoTime);
         this.corruptionCheck =
                 new CorruptionCheck(
                         name,
@@ -169,7 +172,6 @@ final class HostedGroup {
                         RaftMapping.corruptionCheck(config),
                         e -> node.fatal().accept("the comparison of the members failed", e));
         this.corruptMember = new CorruptMember(raft, headers);
-        corruptMember.start(node.scheduler());
         this.ready =
                 readiness
                         .ready()
@@ -198,8 +200,7 @@ final class HostedGroup {
                         node.fairHistory(),
                         node.reads().memory(),
                         pools.of(Limit.WATCHERS));
-        this.requireLeader = new RequireLeader(this::hasLeader);
-        requireLeader.start(node.watchHistory(), config.raft().electionTimeoutMax());
+        RequireLeader requireLeader = new RequireLeader(this::hasLeader);
         this.authentication =
                 new Authentication(
                         raft,
@@ -214,13 +215,12 @@ final class HostedGroup {
                                 config.tenants().defaultTenant()),
                         node.passwords(),
                         pools);
-        this.accessPolls =
-                node.scheduler()
-                        .scheduleWithFixedDelay(
-                                authentication::endDenied,
-                                ACCESS_POLL_MS,
-                                ACCESS_POLL_MS,
-                                TimeUnit.MILLISECONDS);
+        this.tasks = List.of(
+    node.vital("the measuring of what tenants store", SpaceKeeper.POLL_PAUSE, spaceKeeper::poll),
+    node.vital("the automatic compaction", AutoCompactor.POLL_PAUSE, autoCompactor::poll),
+    new PeriodicTask(node.scheduler(), CorruptMember.POLL_PAUSE, corruptMember::poll, HostedGroup::logFailedPoll),
+    new PeriodicTask(node.scheduler(), Duration.ofMillis(ACCESS_POLL_MS), authentication::endDenied, HostedGroup::logFailedPoll),
+    new PeriodicTask(node.watchHistory(), config.raft().electionTimeoutMax(), requireLeader::poll, HostedGroup::logFailedPoll));
         List<ServerServiceDefinition> aboutData =
                 List.of(
                         keys.bindService(),
@@ -272,6 +272,10 @@ final class HostedGroup {
                                 .toList());
     }
 
+    private static void logFailedPoll(Throwable failure) {
+        LOG.error("a periodic check of the open streams failed", failure);
+    }
+
     private static WatchContext.Limits watchLimits(NodeContext node, int keyspace) {
         LatticeConfig config = node.config();
         return new WatchContext.Limits(
@@ -293,8 +297,7 @@ final class HostedGroup {
         publisher.start();
         levels.start();
         leaseTicker.start();
-        spaceKeeper.start();
-        autoCompactor.start();
+        tasks.forEach(PeriodicTask::start);
         var _ = readiness.ready().thenRun(corruptionCheck::start);
     }
 
@@ -369,14 +372,12 @@ final class HostedGroup {
     /// Ends what the group does by itself. Not earlier than its calls are done: leases go on while they are drained.
     void stop() {
         readiness.close();
-        requireLeader.stop();
-        accessPolls.cancel(false);
+        tasks.forEach(PeriodicTask::stop);
         authentication.stop();
         tenantPools.remove(name(), raft);
         leaseTicker.close();
         spaceKeeper.close();
-        autoCompactor.close();
-        corruptMember.stop();
+        
         corruptionCheck.close();
     }
 }

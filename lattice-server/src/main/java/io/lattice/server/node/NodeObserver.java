@@ -131,7 +131,7 @@ final class NodeObserver implements AutoCloseable {
         groups.all().forEach(this::probe);
         if (probes++ % PROBES_PER_ROUND_TRIP == 0) {
             Set<String> asked = new HashSet<>();
-            groups.all().forEach(group -> group.raft().measureRoundTrips(asked));
+            groups.all().forEach(group -> group.raft().peers().measureRoundTrips(asked));
         }
     }
 

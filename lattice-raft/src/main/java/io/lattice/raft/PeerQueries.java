@@ -1,0 +1,214 @@
+package io.lattice.raft;
+
+import io.lattice.proto.command.ClusterMember;
+import io.lattice.proto.peer.HashReply;
+import io.lattice.proto.peer.HashRequest;
+import io.lattice.proto.peer.LeaveRequest;
+import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.RenewReply;
+import io.lattice.proto.peer.RenewRequest;
+import io.lattice.proto.peer.TermRequest;
+import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.peer.DataHasher;
+import io.lattice.raft.peer.LeaseRenewer;
+import io.lattice.raft.peer.PeerSchemes;
+import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.peer.PeerTraffic;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.raft.ratis.MemberSet;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.read.ReadIndex;
+import io.lattice.raft.write.Proposer;
+import io.lattice.raft.write.Voters;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.TokenListener;
+import io.lattice.statemachine.keyspace.AgreedMembers;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.txn.ResponseHeaders;
+import io.lattice.statemachine.watch.WatchHub;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.ratis.server.RaftConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.function.Supplier;
+import io.lattice.raft.GroupHandle.Member;
+
+/// Sends requests to the other members of one Raft group. Thread-safe; no method blocks.
+public final class PeerQueries {
+    private final RaftView view;
+    private final PeerSender peers;
+    private final Supplier<List<Member>> members;
+
+    PeerQueries(RaftView view, PeerSender peers, Supplier<List<Member>> members) {
+        this.view = view;
+        this.peers = peers;
+        this.members = members;
+    }
+
+    /// Asks the leader to renew leases, with those that other nodes ask for.
+    ///
+    /// @param callback runs once, on any thread
+    public void askToRenew(RenewRequest request, Consumer<RenewReply> callback) {
+        String leader = view.leader();
+        // This node may lead without being ready.
+        if (leader == null || leader.equals(view.raftId())) {
+            callback.accept(LeaseRenewer.UNDECIDED);
+            return;
+        }
+        peers.send(
+                leader,
+                PeerRequest.newBuilder().setRenew(request),
+                reply ->
+                        callback.accept(
+                                reply != null && reply.hasRenew()
+                                        ? reply.getRenew()
+                                        : LeaseRenewer.UNDECIDED));
+    }
+
+    /// Asks another member for the hash of a part of its data. One of a version that doesn't know the question can't tell.
+    ///
+    /// @param raftId its identity, as in [GroupHandle#members]
+    /// @param callback runs once, on any thread
+    public void askForHash(String raftId, HashRequest request, Consumer<HashReply> callback) {
+        peers.send(
+                raftId,
+                PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setHash(request)),
+                reply ->
+                        callback.accept(
+                                reply != null && reply.hasHash()
+                                        ? reply.getHash()
+                                        : DataHasher.UNKNOWN));
+    }
+
+    /// Measures how long the other members take to answer.
+    ///
+    /// @param asked identities that are left out; those that are asked join them
+    public void measureRoundTrips(Set<String> asked) {
+        for (Member member : members.get()) {
+            if (!member.raftId().equals(view.raftId()) && asked.add(member.raftId())) {
+                long began = System.nanoTime();
+                peers.send(
+                        member.raftId(),
+                        PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()),
+                        reply -> {
+                            if (reply != null) {
+                                PeerTraffic.to(member.address())
+                                        .roundTrips()
+                                        .record(System.nanoTime() - began);
+                            }
+                        });
+            }
+        }
+    }
+
+    /// Asks members whether they have the group open.
+    ///
+    /// @param raftIds their identities
+    /// @param timeoutNanos who hasn't answered by then doesn't
+    /// @return those that answered, this node included if it is among them; never fails
+    public CompletableFuture<Set<String>> answering(Collection<String> raftIds, long timeoutNanos) {
+        Set<String> answered = ConcurrentHashMap.newKeySet();
+        List<CompletableFuture<Void>> all = new ArrayList<>();
+        for (String raftId : raftIds) {
+            if (raftId.equals(view.raftId())) {
+                answered.add(raftId);
+                continue;
+            }
+            CompletableFuture<Void> one = new CompletableFuture<>();
+            all.add(one);
+            peers.send(
+                    raftId,
+                    PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setRaftId(raftId)),
+                    reply -> {
+                        if (reply != null && reply.getTerm().getTerm() > 0) {
+                            answered.add(raftId);
+                        }
+                        one.complete(null);
+                    });
+        }
+        return CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
+                .completeOnTimeout(null, timeoutNanos, TimeUnit.NANOSECONDS)
+                .thenApply(_ -> Set.copyOf(answered));
+    }
+
+    /// Whether a majority of the voters answers.
+    ///
+    /// @param timeoutNanos who hasn't answered by then doesn't
+    /// @return never fails
+    public CompletableFuture<Boolean> hasMajority(long timeoutNanos) {
+        Voters voters = view.voters();
+        return answering(voters.all(), timeoutNanos).thenApply(voters::isMajority);
+    }
+
+    /// Whether a member doesn't answer and the others are a majority of the voters without it: stopping it changes nothing.
+    ///
+    /// @param timeoutNanos who hasn't answered by then doesn't
+    /// @return never fails
+    public CompletableFuture<Boolean> isDispensable(String raftId, long timeoutNanos) {
+        Voters voters = view.voters();
+        Set<String> asked = voters.all();
+        asked.add(raftId);
+        return answering(asked, timeoutNanos)
+                .thenApply(answered -> !answered.contains(raftId) && voters.isMajority(answered));
+    }
+
+    /// Asks the other voters whether a node is no member any more, this one or another. Only a leader that proves to be one says so.
+    ///
+    /// @param timeoutNanos who hasn't answered by then doesn't say so
+    /// @return never fails
+    public CompletableFuture<Boolean> isOut(String raftId, long timeoutNanos) {
+        CompletableFuture<Boolean> out = new CompletableFuture<>();
+        List<CompletableFuture<Void>> all = new ArrayList<>();
+        for (String voter : view.voters().current()) {
+            if (!voter.equals(raftId)) {
+                CompletableFuture<Void> one = new CompletableFuture<>();
+                all.add(one);
+                peers.send(
+                        voter,
+                        PeerRequest.newBuilder()
+                                .setLeave(LeaveRequest.newBuilder().setRaftId(raftId)),
+                        reply -> {
+                            if (reply != null && reply.getLeave().getGone()) {
+                                out.complete(true);
+                            }
+                            one.complete(null);
+                        });
+            }
+        }
+        var _ =
+                CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
+                        .thenRun(() -> out.complete(false));
+        return out.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
+    }
+
+    /// Asks a member whether it has the log on disk up to an index, and would vote.
+    ///
+    /// @param timeoutNanos after which the answer is no
+    /// @return never fails
+    public CompletableFuture<Boolean> isReadyToVote(String raftId, long index, long timeoutNanos) {
+        CompletableFuture<Boolean> ready = new CompletableFuture<>();
+        peers.probe(
+                raftId,
+                reply ->
+                        ready.complete(
+                                reply != null
+                                        && reply.getProbe().getMayVote()
+                                        && reply.getProbe().getStored() >= index));
+        return ready.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
+    }
+
+}

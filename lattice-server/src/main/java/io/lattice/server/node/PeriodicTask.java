@@ -1,0 +1,50 @@
+package io.lattice.server.node;
+
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Runs a poll with a fixed pause between runs, from [#start] until [#stop]. Thread-safe.
+final class PeriodicTask {
+    private final ScheduledExecutorService scheduler;
+    private final Duration pause;
+    private final Runnable poll;
+    private final Consumer<Throwable> onFailure;
+    private volatile @Nullable Future<?> scheduled;
+    private volatile boolean stopping;
+
+    /// @param onFailure receives what the poll throws, unless the task has been stopped
+    PeriodicTask(ScheduledExecutorService scheduler, Duration pause, Runnable poll, Consumer<Throwable> onFailure) {
+        this.scheduler = scheduler;
+        this.pause = pause;
+        this.poll = poll;
+        this.onFailure = onFailure;
+    }
+
+    void start() {
+        long nanos = pause.toNanos();
+        scheduled = scheduler.scheduleWithFixedDelay(this::run, nanos, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void run() {
+        try {
+            poll.run();
+        } catch (RuntimeException | Error e) {
+            // A poll that is still running fails when the node stops and closes the store.
+            if (!stopping) {
+                onFailure.accept(e);
+            }
+        }
+    }
+
+    void stop() {
+        stopping = true;
+        Future<?> started = scheduled;
+        if (started != null) {
+            started.cancel(false);
+        }
+    }
+}
