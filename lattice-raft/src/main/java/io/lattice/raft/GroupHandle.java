@@ -1,25 +1,16 @@
 package io.lattice.raft;
 
 import io.lattice.proto.command.ClusterMember;
-import io.lattice.proto.peer.HashReply;
-import io.lattice.proto.peer.HashRequest;
-import io.lattice.proto.peer.LeaveRequest;
-import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.RenewReply;
-import io.lattice.proto.peer.RenewRequest;
-import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.peer.DataHasher;
 import io.lattice.raft.peer.LeaseRenewer;
 import io.lattice.raft.peer.PeerSchemes;
 import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.peer.PeerTraffic;
 import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.Proposer;
-import io.lattice.raft.write.Voters;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
@@ -30,15 +21,9 @@ import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftConfiguration;
 import org.jspecify.annotations.Nullable;
@@ -94,9 +79,11 @@ public final class GroupHandle {
     }
 
     /// Returns the requests that this member can send to the others.
-public PeerQueries peers() { return peers; }
+    public PeerQueries peers() {
+        return peers;
+    }
 
-public RaftView view() {
+    public RaftView view() {
         return view;
     }
 

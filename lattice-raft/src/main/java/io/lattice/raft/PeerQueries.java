@@ -1,6 +1,5 @@
 package io.lattice.raft;
 
-import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import io.lattice.proto.peer.LeaveRequest;
@@ -8,44 +7,22 @@ import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
 import io.lattice.proto.peer.TermRequest;
-import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.GroupHandle.Member;
 import io.lattice.raft.peer.DataHasher;
 import io.lattice.raft.peer.LeaseRenewer;
-import io.lattice.raft.peer.PeerSchemes;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerTraffic;
-import io.lattice.raft.peer.RaftId;
-import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
-import io.lattice.raft.read.ReadIndex;
-import io.lattice.raft.write.Proposer;
 import io.lattice.raft.write.Voters;
-import io.lattice.statemachine.apply.StateStore;
-import io.lattice.statemachine.apply.StoreUnavailableException;
-import io.lattice.statemachine.auth.AuthState;
-import io.lattice.statemachine.auth.TokenListener;
-import io.lattice.statemachine.keyspace.AgreedMembers;
-import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.raft.LatticeStateMachine;
-import io.lattice.statemachine.txn.ResponseHeaders;
-import io.lattice.statemachine.watch.WatchHub;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.apache.ratis.server.RaftConfiguration;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.function.Supplier;
-import io.lattice.raft.GroupHandle.Member;
 
 /// Sends requests to the other members of one Raft group. Thread-safe; no method blocks.
 public final class PeerQueries {
@@ -210,5 +187,4 @@ public final class PeerQueries {
                                         && reply.getProbe().getStored() >= index));
         return ready.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
     }
-
 }

@@ -139,7 +139,8 @@ class RaftGroupTest {
 
     private static boolean isDispensable(TestNode asked, TestNode member) {
         return asked.handle()
-                .peers().isDispensable(member.handle().view().raftId(), TimeUnit.SECONDS.toNanos(5))
+                .peers()
+                .isDispensable(member.handle().view().raftId(), TimeUnit.SECONDS.toNanos(5))
                 .join();
     }
 

@@ -75,6 +75,29 @@ class ArchitectureTest {
                     "ReadIndex",
                     "WriteSettings");
 
+    /// The classes that may use private members or internal packages of a library. Each of them has
+    /// to be checked when that library is upgraded.
+    private static final Set<String> USERS_OF_INTERNALS =
+            Set.of(
+                    "AuthGate",
+                    "ClientApiVersion",
+                    "CountedListeners",
+                    "GrpcInternals",
+                    "GrpcTransport",
+                    "MemberRoles",
+                    "PacedStream",
+                    "PeerConnections",
+                    "PeerDialing",
+                    "RatisField",
+                    "RatisInternals",
+                    "RatisTraffic",
+                    "ResponseWriter",
+                    "SignatureSchemes",
+                    "StreamThread",
+                    "UnaryCalls",
+                    "UnaryMethods",
+                    "UnaryResponse");
+
     private static final Set<String> CLOCK_AND_ENVIRONMENT =
             Set.of("currentTimeMillis", "nanoTime", "getenv", "getProperty", "getProperties");
 
@@ -321,12 +344,38 @@ class ArchitectureTest {
                             Files.class, "createTempDirectory", String.class, FileAttribute[].class)
                     .because("/tmp may be read-only: a node writes only below its own directories");
 
+    @ArchTest
+    static final ArchRule ONLY_LISTED_CLASSES_USE_THE_INTERNALS_OF_LIBRARIES =
+            noClasses()
+                    .that(
+                            describe(
+                                    "are not listed in USERS_OF_INTERNALS",
+                                    (JavaClass type) ->
+                                            !USERS_OF_INTERNALS.contains(outermostName(type))))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage("io.grpc.internal..", "io.netty.util.internal..")
+                    .orShould()
+                    .callMethodWhere(
+                            describe(
+                                    "opens a private member",
+                                    call ->
+                                            Set.of(
+                                                            "setAccessible",
+                                                            "trySetAccessible",
+                                                            "privateLookupIn")
+                                                    .contains(call.getName())));
+
     private static boolean isClosedPartOfRaft(JavaClass type) {
+        return !OPEN_PARTS_OF_RAFT.contains(outermostName(type));
+    }
+
+    private static String outermostName(JavaClass type) {
         JavaClass outermost = type;
         while (outermost.getEnclosingClass().isPresent()) {
             outermost = outermost.getEnclosingClass().get();
         }
-        return !OPEN_PARTS_OF_RAFT.contains(outermost.getSimpleName());
+        return outermost.getSimpleName();
     }
 
     private static boolean isClockOrEnvironment(JavaClass owner, String member) {

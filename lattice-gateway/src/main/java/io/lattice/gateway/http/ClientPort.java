@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Whatever stands before the services stands before the JSON gateway too: it gets the same intercepted services.
 public final class ClientPort {
+    /// The system property that leaves all calls to grpc-java, in case its internals change.
+    static final String NO_FAST_PATH = "lattice.noFastPath";
+
     private static final int KEEPALIVE_MIN_SECONDS = 5;
 
     private final Server server;
@@ -76,7 +79,7 @@ public final class ClientPort {
         private final Limits limits;
         private final ConnectionCount count;
         private final Endpoints endpoints;
-        private final UnaryMethods fastPath;
+        private final @Nullable UnaryMethods fastPath;
         private final List<ServerTransportFilter> filters;
         private final Set<String> clientStreams;
         private volatile boolean stopping;
@@ -85,7 +88,7 @@ public final class ClientPort {
                 Listeners listeners,
                 Limits limits,
                 Endpoints endpoints,
-                UnaryMethods fastPath,
+                @Nullable UnaryMethods fastPath,
                 List<ServerTransportFilter> filters,
                 Set<String> clientStreams) {
             this.listeners = listeners;
@@ -115,7 +118,8 @@ public final class ClientPort {
             return endpoints;
         }
 
-        UnaryMethods fastPath() {
+        /// Returns null if the fast path is turned off.
+        @Nullable UnaryMethods fastPath() {
             return fastPath;
         }
 
@@ -200,10 +204,12 @@ public final class ClientPort {
                         metrics == null ? null : new MetricsPage(metrics),
                         new JsonGateway(guarded, tracers));
         UnaryMethods fastPath =
-                new UnaryMethods(
-                        guarded.stream().filter(ClientPort::isKv).toList(),
-                        tracers,
-                        limits.messageBytes());
+                Boolean.getBoolean(NO_FAST_PATH)
+                        ? null
+                        : new UnaryMethods(
+                                guarded.stream().filter(ClientPort::isKv).toList(),
+                                tracers,
+                                limits.messageBytes());
         RequestMemory memory = new RequestMemory(limits.memoryBytes());
         List<ServerTransportFilter> allFilters =
                 Stream.concat(filters.stream(), Stream.of(memory)).toList();

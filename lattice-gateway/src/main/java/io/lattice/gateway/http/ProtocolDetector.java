@@ -3,6 +3,7 @@ package io.lattice.gateway.http;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryCalls;
+import io.lattice.gateway.unary.UnaryMethods;
 import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.RoomyAllocator;
 import io.netty.buffer.ByteBuf;
@@ -122,7 +123,10 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private void toHttp2(ChannelHandlerContext ctx) {
         SSLSession session = session();
         Http2Requests requests = Http2Requests.install(port, grpc, session);
-        UnaryCalls.install(port.fastPath(), grpc);
+        UnaryMethods fastPath = port.fastPath();
+        if (fastPath != null) {
+            UnaryCalls.install(fastPath, grpc);
+        }
         ctx.pipeline().addBefore(ctx.name(), null, new PingAnswers(grpc.connection()));
         GrpcTransport.toGrpc(
                 ctx, new FairReads(System::nanoTime), grpc, session, requests::controlOfCall);

@@ -1,6 +1,5 @@
 package io.lattice.gateway.maintenance;
 
-import java.time.Duration;
 import static io.lattice.gateway.audit.LogField.keyValue;
 
 import io.lattice.cp.policy.CompactionPolicy;
@@ -14,13 +13,11 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +30,7 @@ import org.slf4j.LoggerFactory;
 /// Started and stopped once. Looks run on one thread at a time.
 public final class AutoCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
+
     /// The pause between two calls of [#poll].
     public static final Duration POLL_PAUSE = Duration.ofMillis(500);
 
@@ -43,10 +41,7 @@ public final class AutoCompactor {
 
     /// @param tenants asked at each look, since policies may change
     /// @param clock nanoseconds that never go back
-    public AutoCompactor(
-            GroupHandle group,
-            Supplier<List<Tenant>> tenants,
-            LongSupplier clock) {
+    public AutoCompactor(GroupHandle group, Supplier<List<Tenant>> tenants, LongSupplier clock) {
         this.group = group;
         this.tenants = tenants;
         this.clock = clock;
@@ -158,7 +153,6 @@ public final class AutoCompactor {
     private static String millis(long nanos) {
         return TimeUnit.NANOSECONDS.toMillis(nanos) + "ms";
     }
-
 
     /// What is known of one tenant's. Owned by the thread that looks.
     private static final class History {

@@ -163,11 +163,14 @@ final class MemberChanges {
     /// One that is dispensable may count a while longer.
     private CompletableFuture<Void> removed(String raftId, long deadlineNanos) {
         GroupHandle raft = directory.raft();
-        return raft.peers().isDispensable(raftId, PATIENCE_NANOS)
+        return raft.peers()
+                .isDispensable(raftId, PATIENCE_NANOS)
                 .thenCompose(dispensable ->
                         dispensable
                                 ? done(true)
-                                : ask(() -> raft.peers().isOut(raftId, PATIENCE_NANOS), deadlineNanos))
+                                : ask(
+                                        () -> raft.peers().isOut(raftId, PATIENCE_NANOS),
+                                        deadlineNanos))
                 .thenCompose(MemberChanges::inTime);
     }
 

@@ -6,13 +6,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.time.Duration;
 import java.util.Iterator;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Serves calls with the metadata `hasleader: true` (WithRequireLeader of etcd's Go client) only while this node knows of a
 /// leader. Without one a unary call is refused at once, and an open stream is ended after three election timeouts in a row, since
@@ -37,7 +32,6 @@ public final class RequireLeader implements ServerInterceptor {
 
     private final BooleanSupplier hasLeader;
     private final EndableStreams streams = new EndableStreams();
-
 
     /// Only the timer's thread writes it.
     private volatile int misses;

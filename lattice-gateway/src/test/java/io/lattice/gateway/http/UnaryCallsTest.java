@@ -155,6 +155,22 @@ class UnaryCallsTest {
         await().untilAsserted(() -> assertThat(calls.ends).containsExactly(ends));
     }
 
+    @Test
+    void aSystemPropertyLeavesAllCallsToGrpc() throws Exception {
+        close();
+        System.setProperty(ClientPort.NO_FAST_PATH, "true");
+        try {
+            open();
+        } finally {
+            System.clearProperty(ClientPort.NO_FAST_PATH);
+        }
+
+        ask(1, head("Range"), body(3));
+
+        awaitEnds("complete");
+        assertThat(calls.paths).containsExactly(GRPC);
+    }
+
     static Stream<Arguments> usualCalls() {
         return Stream.of(
                 Arguments.of(head("Range"), 0),

@@ -1,7 +1,5 @@
 package io.lattice.server.node;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.ManifestSource;
@@ -44,17 +42,17 @@ import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A Raft group on this node: its member, what it does by itself, and etcd's services for the tenants that it holds. To them
 /// it is a whole etcd. Started and stopped once.
 final class HostedGroup {
-private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
+    private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
 
     /// etcd refuses larger messages than this beyond its request limit.
     static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
@@ -159,10 +157,7 @@ private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
                         () -> node.tenants().get().of(name),
                         headers::memberId);
         AutoCompactor autoCompactor =
-                new AutoCompactor(
-                        raft,
-                        () -> node.tenants().get().of(name),
-                        System::nanoTime);
+                new AutoCompactor(raft, () -> node.tenants().get().of(name), System::nanoTime);
         this.corruptionCheck =
                 new CorruptionCheck(
                         name,
@@ -215,12 +210,31 @@ private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
                                 config.tenants().defaultTenant()),
                         node.passwords(),
                         pools);
-        this.tasks = List.of(
-    node.vital("the measuring of what tenants store", SpaceKeeper.POLL_PAUSE, spaceKeeper::poll),
-    node.vital("the automatic compaction", AutoCompactor.POLL_PAUSE, autoCompactor::poll),
-    new PeriodicTask(node.scheduler(), CorruptMember.POLL_PAUSE, corruptMember::poll, HostedGroup::logFailedPoll),
-    new PeriodicTask(node.scheduler(), Duration.ofMillis(ACCESS_POLL_MS), authentication::endDenied, HostedGroup::logFailedPoll),
-    new PeriodicTask(node.watchHistory(), config.raft().electionTimeoutMax(), requireLeader::poll, HostedGroup::logFailedPoll));
+        this.tasks =
+                List.of(
+                        node.vital(
+                                "the measuring of what tenants store",
+                                SpaceKeeper.POLL_PAUSE,
+                                spaceKeeper::poll),
+                        node.vital(
+                                "the automatic compaction",
+                                AutoCompactor.POLL_PAUSE,
+                                autoCompactor::poll),
+                        new PeriodicTask(
+                                node.scheduler(),
+                                CorruptMember.POLL_PAUSE,
+                                corruptMember::poll,
+                                HostedGroup::logFailedPoll),
+                        new PeriodicTask(
+                                node.scheduler(),
+                                Duration.ofMillis(ACCESS_POLL_MS),
+                                authentication::endDenied,
+                                HostedGroup::logFailedPoll),
+                        new PeriodicTask(
+                                node.watchHistory(),
+                                config.raft().electionTimeoutMax(),
+                                requireLeader::poll,
+                                HostedGroup::logFailedPoll));
         List<ServerServiceDefinition> aboutData =
                 List.of(
                         keys.bindService(),
@@ -377,7 +391,7 @@ private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
         tenantPools.remove(name(), raft);
         leaseTicker.close();
         spaceKeeper.close();
-        
+
         corruptionCheck.close();
     }
 }

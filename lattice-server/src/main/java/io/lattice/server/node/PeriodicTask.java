@@ -17,7 +17,11 @@ final class PeriodicTask {
     private volatile boolean stopping;
 
     /// @param onFailure receives what the poll throws, unless the task has been stopped
-    PeriodicTask(ScheduledExecutorService scheduler, Duration pause, Runnable poll, Consumer<Throwable> onFailure) {
+    PeriodicTask(
+            ScheduledExecutorService scheduler,
+            Duration pause,
+            Runnable poll,
+            Consumer<Throwable> onFailure) {
         this.scheduler = scheduler;
         this.pause = pause;
         this.poll = poll;

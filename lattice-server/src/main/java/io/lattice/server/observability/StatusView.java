@@ -1,12 +1,13 @@
 package io.lattice.server.observability;
 
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
 import io.lattice.gateway.audit.VisibleText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// from two readings of the counters.
 final class StatusView {
     private static final String PAGE = "status.html";
+
+    private static final Gson GSON =
+            new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
 
     private final Supplier<NodeSnapshot> node;
     private final CallMetrics calls;
@@ -77,9 +81,7 @@ final class StatusView {
         object.put("groups", groups(snapshot));
         object.put("members", members(snapshot));
         object.put("tenants", tenants(snapshot));
-        StringBuilder text = new StringBuilder();
-        write(text, object);
-        return text.append('\n').toString();
+        return VisibleText.line(GSON.toJson(object)) + "\n";
     }
 
     private static String word(Enum<?> constant) {
@@ -127,41 +129,5 @@ final class StatusView {
             tenants.add(object);
         }
         return tenants;
-    }
-
-    private static void write(StringBuilder out, @Nullable Object value) {
-        switch (value) {
-            case null -> out.append("null");
-            case Map<?, ?> map -> {
-                out.append('{');
-                String separator = "";
-                for (Map.Entry<?, ?> entry : map.entrySet()) {
-                    out.append(separator);
-                    quote(out, String.valueOf(entry.getKey()));
-                    out.append(':');
-                    write(out, entry.getValue());
-                    separator = ",";
-                }
-                out.append('}');
-            }
-            case Collection<?> list -> {
-                out.append('[');
-                String separator = "";
-                for (Object element : list) {
-                    out.append(separator);
-                    write(out, element);
-                    separator = ",";
-                }
-                out.append(']');
-            }
-            case Number number -> out.append(number);
-            case Boolean bool -> out.append(bool);
-            default -> quote(out, value.toString());
-        }
-    }
-
-    private static void quote(StringBuilder out, String text) {
-        String escaped = text.replace("\\", "\\\\").replace("\"", "\\\"");
-        out.append('"').append(VisibleText.line(escaped)).append('"');
     }
 }
