@@ -1,6 +1,7 @@
 # Alert rules for Prometheus. Load them with `rule_files`, and check changes with `promtool check rules`.
 #
-# Each alert is about one node (label instance) or one tenant, unless its expression sums.
+# Each alert is about one node (label instance) or one tenant, unless its expression aggregates them.
+# runbook_url is relative to the installation directory. Prefix it with the address at which you publish the manual.
 groups:
   - name: lattice
     rules:
@@ -10,8 +11,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} serves no linearizable reads"
-          description: "Clients get UNAVAILABLE. Look whether there is a leader (lattice_leader_elected) and whether the control plane's cache is fresh (lattice_cp_cache_state)."
+          summary: "{{ $labels.instance }} cannot serve linearizable reads"
+          description: >-
+            Clients receive UNAVAILABLE. Check that there is a leader (lattice_leader_elected) and that the cached
+            manifest is fresh (lattice_cp_cache_state).
+          runbook_url: docs/troubleshooting.md#latticecannotlinearize
 
       - alert: LatticeControlPlaneCacheNotFresh
         expr: lattice_cp_cache_state != 0
@@ -20,7 +24,10 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has not heard from the control plane"
-          description: "The manifest is {{ $value }} (1: Cached, 2: Stale, 3: Expired). From 2 on, linearizable reads are refused; at 3, grants and administration too."
+          description: >-
+            The manifest is in state {{ $value }} (1: Cached, 2: Stale, 3: Expired). From state 2 on, linearizable reads
+            are refused. In state 3, lease grants and administration are refused too.
+          runbook_url: docs/troubleshooting.md#latticecontrolplanecachenotfresh
 
       - alert: LatticeManifestRefused
         expr: lattice_cp_manifest_refused == 1
@@ -29,7 +36,10 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} refuses the control plane's manifest"
-          description: "The manifest before stays in force, and ages until linearizable reads are refused. The log names what is wrong, and `lattice cp show` too."
+          description: >-
+            The previous manifest stays in effect, but it ages until linearizable reads are refused. The log and
+            `lattice cp show` report what is wrong.
+          runbook_url: docs/troubleshooting.md#latticemanifestrefused
 
       - alert: LatticeErrorRateHigh
         expr: |
@@ -39,8 +49,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "More than 1 % of the requests at {{ $labels.instance }} fail"
-          description: "lattice_adapter_etcd_errors_total tells which operation, and with which code."
+          summary: "More than 1% of the requests to {{ $labels.instance }} fail"
+          description: "lattice_adapter_etcd_errors_total shows the operation and the status code."
+          runbook_url: docs/troubleshooting.md#latticeerrorratehigh
 
       - alert: LatticeRevisionStalled
         expr: |
@@ -50,8 +61,11 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The revision of tenant {{ $labels.tenant }} stands still while there are writes"
-          description: "Harmless if the writes are txns that change nothing; otherwise they are not applied."
+          summary: "The revision of tenant {{ $labels.tenant }} is not changing although the cluster receives writes"
+          description: >-
+            This is harmless if the tenant is idle or its transactions change nothing. Otherwise its writes are not
+            being applied.
+          runbook_url: docs/troubleshooting.md#latticerevisionstalled
 
       - alert: LatticeNoLeader
         expr: lattice_leader_elected == 0
@@ -60,15 +74,21 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} knows no leader"
-          description: "Writes and linearizable reads wait and time out. A majority of the members must be up and reach each other on their Raft ports."
+          description: >-
+            Writes and linearizable reads wait and time out. A majority of the voters must be running and must reach
+            each other on their Raft ports.
+          runbook_url: docs/troubleshooting.md#latticenoleader
 
       - alert: LatticeLeaderChangesOften
         expr: increase(lattice_leader_changes_total[15m]) > 3
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has seen more than three leaders in 15 minutes"
-          description: "Look for slow disks (lattice_wal_fsync_duration_seconds), long pauses (jvm_gc_collection_seconds) and lost packets."
+          summary: "{{ $labels.instance }} has seen more than three leader changes in 15 minutes"
+          description: >-
+            Check for slow disks (lattice_wal_fsync_duration_seconds), long pauses (jvm_gc_collection_seconds) and
+            packet loss.
+          runbook_url: docs/troubleshooting.md#latticeleaderchangesoften
 
       - alert: LatticeReplicaLags
         expr: lattice_replication_lag_entries > 10000
@@ -77,7 +97,8 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.peer }} is {{ $value }} log entries behind"
-          description: "The node is down, cut off or too slow. One more that fails may cost the majority."
+          description: "The node is down, cut off or too slow. One more failure may cost the majority."
+          runbook_url: docs/troubleshooting.md#latticereplicalags
 
       - alert: LatticeSyncSlow
         expr: |
@@ -86,24 +107,32 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "1 % of the syncs of the Raft log at {{ $labels.instance }} take over {{ $value }} s"
-          description: "Every write waits for a sync on a majority of the members. The volume of paths.wal_dir is too slow or too busy."
+          summary: "1% of the Raft log's fsyncs on {{ $labels.instance }} take more than {{ $value }} s"
+          description: >-
+            Every write waits for an fsync on a majority of the voters. The volume of paths.wal_dir is too slow or too
+            busy.
+          runbook_url: docs/troubleshooting.md#latticesyncslow
 
       - alert: LatticeMemberCorrupt
         expr: max by (job, tenant) (lattice_alarms{alarm="CORRUPT"}) > 0
         labels:
           severity: critical
         annotations:
-          summary: "A member has other data of tenant {{ $labels.tenant }} than the majority"
-          description: "Writes fail until `etcdctl alarm disarm`. `etcdctl alarm list` says which member: replace its data first."
+          summary: "A member's data for tenant {{ $labels.tenant }} differs from that of the majority"
+          description: >-
+            The tenant's writes fail. `etcdctl alarm list` names the member. Replace its data first, and then run
+            `etcdctl alarm disarm`.
+          runbook_url: docs/troubleshooting.md#latticemembercorrupt
 
       - alert: LatticeNoSpace
         expr: max by (job, tenant) (lattice_alarms{alarm="NOSPACE"}) > 0
         labels:
           severity: critical
         annotations:
-          summary: "Tenant {{ $labels.tenant }} has used up its space"
-          description: "Its writes fail. Delete or compact, defragment, then `etcdctl alarm disarm`."
+          summary: "Tenant {{ $labels.tenant }} has exceeded its storage quota"
+          description: >-
+            The tenant's writes fail. Delete keys, compact and defragment, and then run `etcdctl alarm disarm`.
+          runbook_url: docs/troubleshooting.md#latticenospace
 
       - alert: LatticeTenantThrottled
         expr: sum by (job, tenant) (rate(lattice_quota_throttled_total[5m])) > 0
@@ -111,8 +140,9 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: "Tenant {{ $labels.tenant }} is over its quota"
-          description: "Its requests are refused with RESOURCE_EXHAUSTED at {{ $value }} a second."
+          summary: "Tenant {{ $labels.tenant }} exceeds its rate quota"
+          description: "{{ $value }} requests per second are refused with RESOURCE_EXHAUSTED."
+          runbook_url: docs/troubleshooting.md#latticetenantthrottled
 
       - alert: LatticeStaleRouting
         expr: sum by (job) (rate(lattice_dirty_epoch_total[5m])) > 1
@@ -120,8 +150,11 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: "Clients name an outdated routing epoch"
-          description: "{{ $value }} requests a second are refused with FAILED_PRECONDITION. Clients must take up the tenant's current routing."
+          summary: "Clients send an outdated routing epoch"
+          description: >-
+            {{ $value }} requests per second are refused with FAILED_PRECONDITION. Clients must use the tenant's current
+            routing epoch.
+          runbook_url: docs/troubleshooting.md#latticestalerouting
 
       - alert: LatticeFileDescriptorsLow
         expr: process_open_fds / process_max_fds > 0.8 and lattice_drain_state == 0
@@ -131,3 +164,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has nearly used up its file descriptors"
           description: "Raise LimitNOFILE, or lower listeners.grpc.max_connections."
+          runbook_url: docs/troubleshooting.md#latticefiledescriptorslow
