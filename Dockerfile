@@ -8,6 +8,8 @@
 # The image holds the distribution of `make build-release`, with its own Java runtime. The process runs as
 # user 10001, which has to own /var/lib/lattice on the host and be able to read /etc/lattice.
 #
+# The licences and the SBOM are in /opt/lattice: NOTICE, licenses/ and sbom.cdx.json.
+#
 # In place of etcd's image, for pods and commands that run `etcd` as root, with etcdctl and etcdutl:
 #
 # docker build --target etcd -t lattice-etcd:latest .
@@ -17,7 +19,9 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
-RUN scripts/tools/build etcdctl etcdutl && scripts/dist
+RUN scripts/tools/build etcdctl etcdutl \
+    && scripts/licenses --go /src/etcd-licenses .tools/etcdctl .tools/etcdutl \
+    && scripts/dist
 
 FROM debian:trixie-slim AS program
 COPY --from=build /src/dist/lattice /opt/lattice
@@ -27,6 +31,7 @@ STOPSIGNAL SIGTERM
 
 FROM program AS etcd
 COPY --from=build /src/.tools/etcdctl /src/.tools/etcdutl /usr/local/bin/
+COPY --from=build /src/etcd-licenses /usr/local/share/doc/etcd-tools
 WORKDIR /var/lib/etcd
 CMD ["etcd"]
 
