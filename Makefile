@@ -1,6 +1,6 @@
 # Thin calls: what they do is in scripts/ and in the poms. Each prints what it is doing.
 
-.PHONY: help quickstart build build-release test robustness kubernetes fuzz lint outdated bench clean
+.PHONY: help quickstart build build-release test test-faults robustness kubernetes fuzz lint outdated bench clean
 .DEFAULT_GOAL := help
 
 help: ## show this help
@@ -16,8 +16,11 @@ build: ## compile everything with all static analysis, and package the jars
 build-release: ## dist/lattice and dist/lattice-VERSION-linux-ARCH.tar.gz
 	@scripts/dist
 
-test: ## run all tests (as root; installs the packages that they need)
+test: ## test every feature and one failover (as root; installs the packages that the tests need)
 	@scripts/test
+
+test-faults: ## run the long fault and comparison tests, a short robustness run and some fuzzing (as root)
+	@scripts/test --faults
 
 robustness: ## faults at random on a real cluster, checked by what its clients saw (ARGS="--rounds N --seed S")
 	@scripts/robustness $(ARGS)
@@ -28,13 +31,18 @@ kubernetes: ## a real kube-apiserver on three nodes, which are killed one by one
 fuzz: ## any bytes for all that reads bytes from outside (ARGS="--for 10m json config")
 	@scripts/fuzz $(ARGS)
 
-lint: ## formatting, Error Prone, NullAway, shell syntax, systemd unit, Dockerfile
+lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, systemd unit, Dockerfile
+	@scripts/install-lint-needs
 	@echo "==> checking the format"
 	@scripts/mvn -q spotless:check
 	@echo "==> compiling with Error Prone and NullAway as errors"
+	@# Classes that were compiled without the analysis would count as up to date.
+	@rm -rf lattice-*/target/classes
 	@scripts/mvn -q test-compile
 	@echo "==> checking the shell scripts"
 	@scripts/lint-shell
+	@echo "==> checking the Python files"
+	@scripts/lint-python
 	@echo "==> checking the systemd unit and the Dockerfile"
 	@scripts/lint-packaging
 	@echo "lint: no complaints"

@@ -57,11 +57,6 @@
     </dependency>
   </dependencies>
 
-  <properties>
-    <!-- A tag whose tests aren't needed this time: scripts/harness. -->
-    <lattice.tests.proven>none</lattice.tests.proven>
-  </properties>
-
   <build>
     <plugins>
       <plugin>
@@ -71,7 +66,6 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>${lattice.tests.proven}</excludedGroups>
               <!-- They wait for elections, leases and starting nodes. More of them at once take more processor time each. -->
               <forkCount>3</forkCount>
             </configuration>

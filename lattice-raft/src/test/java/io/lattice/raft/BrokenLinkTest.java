@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What the others have to do with one node goes over a link that breaks.
 @Timeout(180)
+@Tag("faults")
 class BrokenLinkTest {
     @TempDir Path root;
 

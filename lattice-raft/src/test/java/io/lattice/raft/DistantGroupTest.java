@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Three nodes in this JVM, far from each other, with the election timeouts that the manual names for it.
 @Timeout(300)
+@Tag("faults")
 class DistantGroupTest {
     @TempDir Path root;
 

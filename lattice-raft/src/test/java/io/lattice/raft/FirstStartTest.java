@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Three nodes begin, and one of them isn't there yet, or had others in mind.
 @Timeout(180)
+@Tag("faults")
 class FirstStartTest {
     @TempDir Path root;
 

@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// With [Durability#ASYNC] a machine that loses its power forgets what it has confirmed, and the cluster doesn't, as long as another
 /// node has it. Nothing here is synced that may wait.
 @Timeout(300)
+@Tag("faults")
 class ForgottenWritesTest {
     private static final Duration NEVER = Duration.ofDays(1);
     private static final String ELECTIONS = "org.apache.ratis.server.impl.LeaderElection";

@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A wiped node on its way back into its group.
 @Timeout(180)
+@Tag("faults")
 class JoiningNodeTest {
     private static final int WRITES = 600;
 

@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A node without its disk is taken in again, whatever became of its former attempts, while the others go on.
 /// `-Dlattice.seed=N` replays the moments at which it dies, `-Dlattice.rounds=N` plays more rounds.
 @Timeout(600)
+@Tag("faults")
 class KilledWhileJoiningTest {
     private static final int DELAY_MS_MAX = 300;
     private static final int ROUNDS = Integer.getInteger("lattice.rounds", 1);

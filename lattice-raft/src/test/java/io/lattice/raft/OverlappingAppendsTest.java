@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A real follower gets requests that begin at the same entry, as from a leader that sends again after a time-out, or
 /// from two leaders. Whatever it confirms must be in its log.
 @Timeout(180)
+@Tag("faults")
 class OverlappingAppendsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int ROUNDS = 10;

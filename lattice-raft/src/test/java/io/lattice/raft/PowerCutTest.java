@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.raft.member.GroupSettings.PeerAddress;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// played again on new files, with `-Dlattice.cuts=N` as many are looked at.
 @Timeout(600)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("faults")
 class PowerCutTest {
     private static final long NO_SNAPSHOTS = 1_000_000;
     private static final int WRITES = 150;

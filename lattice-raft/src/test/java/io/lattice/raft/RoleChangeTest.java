@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// Members change their role in place, and the group survives a restart in the middle of it.
 @Timeout(180)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("faults")
 class RoleChangeTest {
     @TempDir Path root;
 

@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// A follower, n3, catches up over a link that stalls and breaks.
 @Timeout(180)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("faults")
 class SlowFollowerTest {
     private static final int VALUE_BYTES = 400_000;
     private static final int VALUES = 25;

@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A lone node gets a second one, whose link stalls as soon as the leader adds it.
 @Timeout(180)
+@Tag("faults")
 class SlowNewcomerTest {
     @TempDir Path root;
 

@@ -1,5 +1,6 @@
 package io.lattice.gateway.http;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -38,6 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Clients that are slow, broken or ill-meaning are cut off, and others are served meanwhile.
+@Tag("faults")
 class HostileClientsTest {
     private static final Logger LOG = LoggerFactory.getLogger(HostileClientsTest.class);
     private static final RangeRequest RANGE =

@@ -1,5 +1,6 @@
 package io.lattice.it.backup;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The database of a real etcd's data directory is restored only if it has all writes of the log.
+@Tag("faults")
 class EtcdDirectoryTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

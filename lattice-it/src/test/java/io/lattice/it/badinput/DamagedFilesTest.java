@@ -1,5 +1,6 @@
 package io.lattice.it.badinput;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A single node whose files were changed, mixed up or had no room.
+@Tag("faults")
 class DamagedFilesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

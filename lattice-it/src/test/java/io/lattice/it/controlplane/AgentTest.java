@@ -1,5 +1,6 @@
 package io.lattice.it.controlplane;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -55,6 +56,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The agent against real control planes.
+@Tag("faults")
 class AgentTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.controlplane;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The only survivor of a cluster with a control plane serves all its groups after `--force-new-cluster`.
+@Tag("faults")
 class ForcedGroupsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

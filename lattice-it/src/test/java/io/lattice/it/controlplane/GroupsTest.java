@@ -1,5 +1,6 @@
 package io.lattice.it.controlplane;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Three nodes with several Raft groups, by the manifest of an etcd: g1 and g2 on all of them, g3 on the first two, later on
 /// all, and then on some, and g4 that comes later. And one node that may have two groups only.
+@Tag("faults")
 class GroupsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.controlplane;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Two voters and a listener by the manifest of an etcd. The listener becomes a voter, and a voter a listener, which leaves.
+@Tag("faults")
 class ListenersTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

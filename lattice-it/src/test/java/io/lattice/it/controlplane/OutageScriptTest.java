@@ -1,5 +1,6 @@
 package io.lattice.it.controlplane;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Launcher;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `scripts/try-control-plane`, which plays outages of a control plane as an operator sees them, with Lattice as control plane.
+@Tag("faults")
 class OutageScriptTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 

@@ -1,5 +1,6 @@
 package io.lattice.it.differential;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -69,6 +70,7 @@ class LatticeDifferentialTest {
     }
 
     @Test
+    @Tag("faults")
     void oneNodeAnswersRandomRequestsLikeEtcd() {
         Coverage coverage = run("random requests, one node", 1, SEQUENCES, new RandomRequests());
 
@@ -76,6 +78,7 @@ class LatticeDifferentialTest {
     }
 
     @Test
+    @Tag("faults")
     void anyOfThreeNodesAnswersRandomRequestsLikeEtcd() {
         Coverage coverage = run("random requests, three nodes", 3, share(10), new RandomRequests());
 
@@ -83,6 +86,7 @@ class LatticeDifferentialTest {
     }
 
     @Test
+    @Tag("faults")
     void oneNodeAnswersLeaseRequestsLikeEtcd() {
         Coverage coverage = run("leases, one node", 1, share(3), new LeaseRequests());
 
@@ -90,6 +94,7 @@ class LatticeDifferentialTest {
     }
 
     @Test
+    @Tag("faults")
     void anyOfThreeNodesAnswersLeaseRequestsLikeEtcd() {
         Coverage coverage = run("leases, three nodes", 3, share(10), new LeaseRequests());
 

@@ -1,5 +1,6 @@
 package io.lattice.it.etcd;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.MemberList;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /// What etcd's operators do to members on a bad day works, or the log says what to do instead.
+@Tag("faults")
 class RunbooksTest {
     private static final String EXISTING = "--initial-cluster-state=existing";
     private static final String FORCE = "--force-new-cluster";

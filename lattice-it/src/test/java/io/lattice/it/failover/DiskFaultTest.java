@@ -1,5 +1,6 @@
 package io.lattice.it.failover;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Disks that refuse to sync or don't come back from it, under real nodes. What happens under load, and to whom it is
 /// told, is in [FailoverTest].
+@Tag("faults")
 class DiskFaultTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.failover;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -52,9 +53,15 @@ class FailoverTest {
         return run(cluster, List.of(ClusterTenant.of(cluster, null)));
     }
 
+    @Test
+    void aKilledLeaderLosesNothing() {
+        nothingIsLostDoubledOrStale(Fault.KILL_LEADER);
+    }
+
     /// After a round that broke off, each fault has a cluster of its own.
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = "KILL_LEADER", mode = EnumSource.Mode.EXCLUDE)
+    @Tag("faults")
     void nothingIsLostDoubledOrStale(Fault fault) {
         play(
                 standing.isBrokenOff()
@@ -65,6 +72,7 @@ class FailoverTest {
 
     /// With several groups the node that is cut off leads one and follows in others.
     @Test
+    @Tag("faults")
     void neitherIsAnythingInSeveralGroups() {
         TestNetwork network = NamespaceNetwork.create(GROUPS_NAMESPACES, 3);
         ControlPlane manifest =

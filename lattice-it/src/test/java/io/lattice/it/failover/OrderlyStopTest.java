@@ -1,5 +1,6 @@
 package io.lattice.it.failover;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A leader that is stopped in order. Elections wait for so long here that none by a timeout is over when the leader has stopped.
+@Tag("faults")
 class OrderlyStopTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

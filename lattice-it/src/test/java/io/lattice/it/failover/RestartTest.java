@@ -1,5 +1,6 @@
 package io.lattice.it.failover;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What a node that was killed shows while it starts. Two nodes, so that one alone has no leader.
+@Tag("faults")
 class RestartTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

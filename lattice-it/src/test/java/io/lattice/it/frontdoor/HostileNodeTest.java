@@ -1,5 +1,6 @@
 package io.lattice.it.frontdoor;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 ///
 /// Idle connections cost little, and beyond their number more are refused with a line in the log. Floods of HTTP/2
 /// settings and pings, and resets in a loop, are cut off.
+@Tag("faults")
 class HostileNodeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

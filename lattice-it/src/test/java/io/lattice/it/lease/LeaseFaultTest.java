@@ -1,5 +1,6 @@
 package io.lattice.it.lease;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A lease never ends before its TTL has passed, and a dead or paused leader neither takes from it nor lets it begin anew. All
 /// times are of this process' monotonic clock.
+@Tag("faults")
 class LeaseFaultTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.lease;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What the wall clocks of nodes do neither ends nor prolongs a lease, nor stops writes. All times are of this process'
 /// monotonic clock.
+@Tag("faults")
 class WallClockTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

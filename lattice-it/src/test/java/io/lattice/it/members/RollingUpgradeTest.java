@@ -1,5 +1,6 @@
 package io.lattice.it.members;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A cluster is upgraded node by node while a client writes, to a version that differs by its feature level only. All are killed for it.
 /// One node goes back on the way. Once all are upgraded, the old version refuses to start.
+@Tag("faults")
 class RollingUpgradeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

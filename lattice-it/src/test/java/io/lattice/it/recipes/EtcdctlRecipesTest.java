@@ -1,5 +1,6 @@
 package io.lattice.it.recipes;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// `etcdctl lock`, `elect`, `lease keep-alive` and `watch -i`, whose processes stay: beside each other, ended and killed, with
 /// the leader killed too.
+@Tag("faults")
 class EtcdctlRecipesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.robustness;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Launcher;
@@ -16,6 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// A few rounds of `scripts/robustness`, with other faults each day. Its command plays them again.
+@Tag("faults")
 class RobustnessTest {
     private static final int ROUNDS = 10;
 

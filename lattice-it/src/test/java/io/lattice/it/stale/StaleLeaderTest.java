@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /// `-Dlattice.stale.rounds=N` sets how many rounds Lattice has to hold. Ratis gets as many as it takes to see it
 /// fail, up to a bound. The cut-off cases need root and the program `ip`.
+@Tag("faults")
 class StaleLeaderTest {
     private static final int ROUNDS = Integer.getInteger("lattice.stale.rounds", 4);
     private static final int RATIS_ROUNDS_MAX = 20;

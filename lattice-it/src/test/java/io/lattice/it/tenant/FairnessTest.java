@@ -1,5 +1,6 @@
 package io.lattice.it.tenant;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What a tenant sends beyond its quota costs others nothing: it doesn't get into the log. Prints how the flood shows in another's
 /// latency: windows with and without it alternate, and each is compared with the one before it.
+@Tag("faults")
 class FairnessTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.tenant;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A node with a small heap holds keys that are larger than the heap in total.
+@Tag("faults")
 class LongKeysTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

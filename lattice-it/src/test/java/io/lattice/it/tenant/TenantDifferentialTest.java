@@ -1,5 +1,6 @@
 package io.lattice.it.tenant;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Two tenants of one cluster, used at the same time with the same keys and lease ids, each answer like an etcd of their own:
 /// revisions, history, compaction, leases and content hashes.
+@Tag("faults")
 class TenantDifferentialTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

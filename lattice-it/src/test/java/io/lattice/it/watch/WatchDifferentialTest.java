@@ -1,5 +1,6 @@
 package io.lattice.it.watch;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -87,6 +88,7 @@ class WatchDifferentialTest {
     }
 
     @Test
+    @Tag("faults")
     void watchersOfThreeNodesAreToldWhatEtcdTells() {
         run(3);
     }

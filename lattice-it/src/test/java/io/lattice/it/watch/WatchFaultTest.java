@@ -1,5 +1,6 @@
 package io.lattice.it.watch;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 ///
 /// There are streams of everything, and ones with several ranges, filters, fragments and previous records, resumed
 /// behind what came last or behind the last notification.
+@Tag("faults")
 class WatchFaultTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.watch;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Watches at their limits: as many as a stream may have, a client that asks and never reads, a revision that is as large as a lease makes
 /// it, and streams without a watcher.
+@Tag("faults")
 class WatchLimitsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -1,5 +1,6 @@
 package io.lattice.it.watch;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A follower that was away for so long that it needs a snapshot has never applied what its watchers have to be told: it comes
 /// from the history in the snapshot.
+@Tag("faults")
 class WatchSnapshotTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

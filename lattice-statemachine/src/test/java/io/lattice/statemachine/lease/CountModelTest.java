@@ -1,5 +1,6 @@
 package io.lattice.statemachine.lease;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.statemachine.lease.LeaseStore.grant;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Counts of thousands of keys against a plain count of what lived when: whatever changed them, at every revision that can be
 /// read, within transactions, while keys of ranges and of revoked leases are being deleted, and after restarts. [Seeds]
 /// has how to play one again.
+@Tag("faults")
 final class CountModelTest {
     private static final int STEPS = 40;
     private static final int KEYS = 8_000;

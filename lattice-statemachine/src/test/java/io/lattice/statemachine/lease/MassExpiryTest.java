@@ -1,5 +1,6 @@
 package io.lattice.statemachine.lease;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.statemachine.lease.LeaseStore.grant;
 import static io.lattice.statemachine.lease.LeaseStore.putCommand;
 import static io.lattice.statemachine.lease.LeaseStore.revoke;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A hundred thousand at once. Costs that grew with the square would take hours.
 @Timeout(600)
+@Tag("faults")
 final class MassExpiryTest {
     private static final int MANY = 100_000;
     private static final int REVOKE_MAX = 2_000;

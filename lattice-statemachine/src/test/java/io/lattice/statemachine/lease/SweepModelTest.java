@@ -1,5 +1,6 @@
 package io.lattice.statemachine.lease;
 
+import org.junit.jupiter.api.Tag;
 import static io.lattice.statemachine.lease.LeaseStore.grant;
 import static io.lattice.statemachine.lease.LeaseStore.renew;
 import static io.lattice.statemachine.lease.LeaseStore.revoke;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// A store that deletes nearly all ranges and revoked leases bit by bit against one that deletes them at once: all
 /// answers, all that readers may ask in between, and in the end every byte of the store must be the same. Transactions are of
 /// every kind, keys and lease ids are those at the edges. [Seeds] has how to play one again.
+@Tag("faults")
 final class SweepModelTest {
     private static final int STEPS = 120;
     private static final int REVISIONS_SEEN = 8;
