@@ -18,11 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Answers the requests of nodes that want to join a group that this node leads.
+/// Handles join requests from other nodes for a Raft group that this node leads.
 ///
-/// A newcomer becomes a listener at once, so that every later leader goes on sending it the data and no
-/// majority depends on it. It repeats its request until it has its final role, and each request is an
-/// occasion to promote it. Thread-safe. No method blocks.
+/// A joining node is added at once as a listener (a non-voting member, like etcd's learner). Every
+/// later leader therefore continues to replicate to it, and no quorum depends on it. The node
+/// repeats its request until it has its final role, and each request is an opportunity to promote
+/// it to voter.
+///
+/// Thread-safe. No method blocks.
 final class Admissions {
     private static final Logger LOG = LoggerFactory.getLogger(Admissions.class);
 
@@ -36,7 +39,7 @@ final class Admissions {
     private final JoinRequests requests;
     private final Membership.Preparation preparation;
 
-    /// The identities that are being added.
+    /// The Raft identities whose addition is in progress.
     private final Set<String> adding = ConcurrentHashMap.newKeySet();
 
     Admissions(
@@ -57,7 +60,7 @@ final class Admissions {
         return JoinReply.newBuilder().setAccepted(false).setReason(reason).build();
     }
 
-    /// Returns the address of a node that has recently asked to join, or null.
+    /// Returns the address of a node that has recently asked to join, or null if it has not.
     @Nullable String addressOf(String raftId) {
         return requests.addressOf(raftId);
     }
@@ -66,10 +69,10 @@ final class Admissions {
         return adding.contains(raftId);
     }
 
-    /// Takes the next step towards a node's membership.
+    /// Handles a join request by taking the next step towards the node's membership.
     ///
-    /// @param address where the node has its place in the group
-    /// @param callback runs at once, on an event loop or on a virtual thread
+    /// @param address the address at which the group expects the node
+    /// @param callback runs immediately, on an event loop or on a virtual thread
     void join(
             JoinRequest request, PeerAddress address, String group, Consumer<JoinReply> callback) {
         String raftId = request.getRaftId();

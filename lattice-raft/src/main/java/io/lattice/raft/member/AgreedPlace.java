@@ -16,16 +16,19 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Which member a node is to become that asks for it, if the cluster itself keeps who its members are. The node knows neither its role nor
-/// whether it was added.
+/// The result of matching a joining node to an entry in the cluster's replicated member list. It is
+/// used when the cluster itself stores its members, as with `etcdctl member add`. The joining node
+/// knows neither its role nor whether a member was added for it, so both are looked up in that
+/// list.
 ///
-/// @param request the node's, with the role that was agreed
-/// @param group with this member only
-/// @param refusal why it has no place; empty if it has one
+/// @param request the node's join request, with the role that the member list assigns to it
+/// @param group the group's settings, reduced to the matched member; unchanged if the node is
+///     refused
+/// @param refusal the reason why the node may not join; empty if it may
 public record AgreedPlace(JoinRequest request, GroupSettings group, String refusal) {
     private static final Logger LOG = LoggerFactory.getLogger(AgreedPlace.class);
 
-    /// Looks for a node's place.
+    /// Finds the entry of the member list that belongs to a joining node.
     public static AgreedPlace of(AgreedMembers agreed, JoinRequest request, GroupSettings group) {
         String raftId = request.getRaftId();
         String nodeId = RaftId.parse(raftId).node();
@@ -53,10 +56,11 @@ public record AgreedPlace(JoinRequest request, GroupSettings group, String refus
                 "");
     }
 
-    /// A node's address as somebody wrote it who added a member there: a name and a number may be the same machine. Waits for the name
-    /// service. Who really is at the address is asked later.
+    /// Returns a node's address as it was spelled when a member was added for it. The spellings may
+    /// differ, because a host name and an IP address can denote the same machine. Blocks on DNS
+    /// lookups. The identity of the node at that address is verified later.
     ///
-    /// @return the given one if no member was added there
+    /// @return the given address if no member was added there
     public static String addedAs(AgreedMembers agreed, String address) {
         HostAndPort asked = HostAndPort.fromString(address);
         Set<InetAddress> machine = machine(asked);

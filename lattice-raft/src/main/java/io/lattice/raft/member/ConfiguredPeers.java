@@ -11,11 +11,13 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The nodes that the configuration or the manifest names, this one included, by their node ids.
+/// The nodes that are configured as members of a Raft group, including this node, with lookup by
+/// node id. They come from the node's configuration or from the manifest (the control plane's
+/// description of the cluster).
 record ConfiguredPeers(List<PeerAddress> peers) {
     private static final Logger LOG = LoggerFactory.getLogger(ConfiguredPeers.class);
 
-    /// The voters and the listeners of a group.
+    /// Returns the voters and the listeners (non-voting members) of a group.
     static ConfiguredPeers of(GroupSettings group) {
         return new ConfiguredPeers(group.members());
     }
@@ -24,13 +26,14 @@ record ConfiguredPeers(List<PeerAddress> peers) {
         return peers.stream().filter(p -> p.nodeId().equals(nodeId)).findFirst();
     }
 
-    /// A Raft peer of that identity at an address.
+    /// Returns a Ratis peer with the given Raft identity and address.
     static RaftPeer peer(String raftId, PeerAddress address) {
         return RaftPeer.newBuilder().setId(raftId).setAddress(address.hostPort()).build();
     }
 
-    /// A group with the members that its log begins with. What the log says of later ones takes precedence; so if one of them
-    /// isn't configured any more, the log has to say it all.
+    /// Returns a Ratis group whose members are the founders, the initial voters of its log. Later
+    /// configuration entries in the log take precedence. If a founder is no longer configured, the
+    /// returned group has no members, and the log must supply all of them.
     RaftGroup group(RaftGroupId id, List<String> founders) {
         List<RaftPeer> members = new ArrayList<>();
         for (String founder : founders) {

@@ -11,7 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Keeps a second process away from a node's directories, for as long as this is open. Not thread-safe.
+/// Holds file locks on a node's directories, so that no second process can use them until this
+/// object is closed. Not thread-safe.
 final class DirectoryLocks implements AutoCloseable {
     static final String FILE = "LOCK";
 
@@ -19,9 +20,9 @@ final class DirectoryLocks implements AutoCloseable {
 
     private DirectoryLocks() {}
 
-    /// Makes the directories if need be, and locks them.
+    /// Creates the directories if necessary, and locks them.
     ///
-    /// @throws DirectoryException if one is in use
+    /// @throws DirectoryException if a directory is already in use
     static DirectoryLocks take(List<Path> directories) throws IOException {
         DirectoryLocks taken = new DirectoryLocks();
         boolean all = false;

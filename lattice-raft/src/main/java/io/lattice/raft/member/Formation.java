@@ -28,28 +28,37 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// How a node with an empty log comes into its cluster.
+/// Decides whether a node with an empty Raft log founds (bootstraps) a group or joins an existing
+/// one. It decides by probing the other configured members.
 ///
-/// A log is founded only when the configured members have said that they have none either, or when a node that has one
-/// names this very identity among its founders. Otherwise this node had a disk that is gone: it joins under its new
-/// identity, by way of the leader, in the place of the old one. So no node ever votes with an emptied log.
+/// The node founds a log in only two cases: the configured members have reported that they have no
+/// log either, or a node that has a log lists this node's exact Raft identity among the founders
+/// (the initial voters). Otherwise this node must have lost an earlier disk. It then joins through
+/// the leader under its new identity, which replaces the old one. A node therefore never votes with
+/// a log that has been wiped.
 ///
-/// A majority of the voters doesn't wait long for the others if these are silent and the voters are [fixed][GroupSettings#fixed]. Each log
-/// begins with all voters all the same: [RaftId#absent] holds the place of a silent one, which joins when it is there. So two logs
-/// that were begun at the same time, with others in mind, never both get a leader: each needs a majority of the same nodes, and any two
-/// majorities have one in common. Who founded the other one finds out ([GroupOpener#awaitUnlessGone]) and joins.
+/// If the voters are [fixed][GroupSettings#fixed], a majority of them waits only briefly for voters
+/// that do not respond. The log still starts with all voters: [RaftId#absent] is the placeholder
+/// for an unresponsive voter, which joins when it comes up. Two logs that were founded concurrently
+/// with different founders can therefore never both elect a leader. Each needs a majority of the
+/// same nodes, and any two majorities overlap. A founder of the losing log detects this
+/// ([GroupOpener#awaitUnlessGone]) and joins the other log.
 ///
-/// The members may change meanwhile, by a manifest. Whoever was to be one since this process began to open the group may have founded
-/// it, or have its data from before, and has to say that it hasn't as well, even if it isn't to be a member any more. Until then this
-/// node tells others that it would found nothing.
+/// The manifest (the control plane's description of the cluster) may change the members while this
+/// node waits. Any node that was a configured member since this process began to open the group may
+/// have founded the group, or may hold earlier data of it. Each such node must confirm that it has
+/// no log, even if it is no longer a configured member. Until then, this node reports to others
+/// that it is not ready to found the group.
 ///
-/// A listener founds nothing: it waits until there is a log, and joins. So does a node that is told that the group exists. But it is asked as voters are: it may have been one, or be all
-/// that is left of the data.
+/// A listener (a non-voting member) never founds a group: it waits until a log exists, and then
+/// joins. So does a node whose settings say that the group already exists. Listeners are
+/// nevertheless probed like voters, because a listener may have been a voter before, or may hold
+/// the only remaining copy of the data.
 public final class Formation {
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
 
-    /// An answer may take so long at least, however short the election timeouts are. It takes a new connection, and a leader that
-    /// asks others first.
+    /// The minimum response timeout, however short the election timeouts are. A response may need a
+    /// new connection, and a leader may have to contact other nodes before it responds.
     private static final Duration ANSWER_MIN = Duration.ofSeconds(1);
 
     private static final long PAUSE_MS = 100;
@@ -66,19 +75,24 @@ public final class Formation {
     private final BooleanSupplier stopping;
     private long reportedNanos = System.nanoTime();
 
-    /// Those that gave no answer in this round.
+    /// The nodes that did not respond in the current round of probes.
     private final Set<String> silent = new HashSet<>();
 
     private final MajorityWait majority = new MajorityWait();
 
-    /// All that were to be members while this node waited to found the group.
+    /// All other nodes that were configured members at any time while this node waited to found the
+    /// group.
     private final Set<PeerAddress> everWanted = new LinkedHashSet<>();
 
-    /// @param group asked again and again: what the group is to be may change
-    /// @param peers reaches members by their plain node id, others by "host:port"
-    /// @param electionTimeoutMax as it suits the distance between the nodes: a node that doesn't answer for so long is away
-    /// @param origin with which this node would found the group
-    /// @param agreed told again and again with which voters this node would found the group; with none if it wouldn't
+    /// Creates the formation procedure of one group.
+    ///
+    /// @param group supplies the group's settings; called repeatedly, because they may change
+    /// @param peers reaches members by their plain node id, and other nodes by "host:port"
+    /// @param electionTimeoutMax the maximum election timeout, which reflects the latency between
+    ///     the nodes; a node that does not respond for this long counts as down
+    /// @param origin the initial state with which this node would found the group
+    /// @param agreed called repeatedly with the voters with which this node would found the group,
+    ///     or with an empty list if it would not
     Formation(
             NodeSettings settings,
             Supplier<GroupSettings> group,
@@ -98,16 +112,16 @@ public final class Formation {
         this.stopping = stopping;
     }
 
-    /// How this node enters a group.
+    /// The decision on how this node enters a Raft group: by founding its log, or by joining.
     ///
     /// @param founders the Raft identities to found the log with; empty if this node has to join
-    /// @param publicId see [PublicIds]
+    /// @param publicId the cluster id that clients see; see [PublicIds]
     record Entry(List<String> founders, long publicId) {}
 
-    /// Waits until it is clear whether this node founds a log or joins one.
+    /// Blocks until it is clear whether this node founds a log or joins an existing one.
     Entry entry() throws InterruptedException {
         while (!stopping.getAsBoolean()) {
-            // One for the whole round: the nodes that found a log have to be those that were asked.
+            // Read the settings once per round: the founders must be the nodes that were probed.
             GroupSettings wanted = group.get();
             List<PeerAddress> others = others(wanted);
             everWanted.addAll(others);
@@ -126,8 +140,8 @@ public final class Formation {
             });
             boolean listens = wanted.listens(settings.nodeId());
             boolean founds = !listens && !wanted.existing();
-            // First: another log may have been begun at the same time, and this one counts on this
-            // node.
+            // Check this first: another log may have been founded concurrently, and a log that
+            // lists this node as a founder depends on it.
             Optional<ProbeReply> founded =
                     formed.values().stream()
                             .filter(reply -> !listens && reply.getFoundersList().contains(raftId))
@@ -183,10 +197,10 @@ public final class Formation {
         throw new InterruptedException("stopping");
     }
 
-    /// Asks those that were to be members before, and aren't now, whether they have the group.
+    /// Asks the nodes that are no longer configured members whether they have a log of the group.
     ///
-    /// @param formed gets the answers of those that have founded it with this node
-    /// @return those that may have it without
+    /// @param formed receives the responses of the nodes that have founded the group with this node
+    /// @return the nodes that may have a log that was founded without this node
     private List<String> inDoubt(
             List<PeerAddress> others, GroupSettings wanted, Map<String, ProbeReply> formed)
             throws InterruptedException {
@@ -205,7 +219,7 @@ public final class Formation {
         return inDoubt;
     }
 
-    /// This node and the other voters, in order.
+    /// Returns the Raft identities of this node and the other voters, sorted.
     private List<String> identities(GroupSettings wanted, Map<String, ProbeReply> replies) {
         List<String> all = new ArrayList<>();
         all.add(raftId);
@@ -219,17 +233,17 @@ public final class Formation {
         return all;
     }
 
-    /// What a leader says to a node that is out of the group for good.
+    /// The leader's response to a node that is permanently out of the Raft group.
     ///
-    /// @param removed whether somebody removed the node by its name
-    /// @param stored index of the last entry that the leader has on disk; 0 if it doesn't say
-    /// @param publicId of the leader's log; 0 if it doesn't say
+    /// @param removed whether the node was removed explicitly, as with `etcdctl member remove`
+    /// @param stored the index of the last entry that the leader has on disk; 0 if not reported
+    /// @param publicId the client-visible cluster id of the leader's log; 0 if not reported
     record Gone(boolean removed, long stored, long publicId) {}
 
-    /// Asks each node once whether this one, which has a log, was taken out of the group for good. Without a leader that can prove to be
-    /// one, nobody says so.
+    /// Asks each other node once whether this node, which has a log, was permanently removed from
+    /// the group. Only a leader that can prove its leadership confirms a removal.
     ///
-    /// @return what the leader says; empty if this node isn't out
+    /// @return the leader's response; empty if no removal was confirmed
     Optional<Gone> gone() throws InterruptedException {
         GroupSettings wanted = group.get();
         for (PeerAddress other : others(wanted)) {
@@ -252,8 +266,9 @@ public final class Formation {
         return Optional.empty();
     }
 
-    /// The founders of a log that others have and that began without any of this node's founders; none if there is no such log. It was
-    /// founded by a majority that had lost its disks, while this node was away.
+    /// Returns the founders of a log on another node that shares no founder with this node's log,
+    /// or an empty list if there is no such log. Such a log was founded by a majority that had lost
+    /// its disks while this node was down.
     List<String> foundersAnew(List<String> founders) throws InterruptedException {
         for (PeerAddress other : others(group.get())) {
             List<String> theirs =
@@ -269,8 +284,8 @@ public final class Formation {
         return List.of();
     }
 
-    /// Returns the replies of the other nodes that have a log of the group, by node id. Nodes are reached
-    /// by "host:port".
+    /// Returns the responses of the other nodes that have a log of the group, by node id. Nodes are
+    /// reached by "host:port".
     Map<String, ProbeReply> othersWithLog() throws InterruptedException {
         Map<String, ProbeReply> formed = new TreeMap<>();
         for (PeerAddress other : others(group.get())) {
@@ -281,7 +296,8 @@ public final class Formation {
         return formed;
     }
 
-    /// The members but for this node, voters first. Whoever is to be a listener may lead the group until it is one.
+    /// Returns the members except this node, voters first. Listeners are included, because a node
+    /// that is configured as a listener may still lead the group until it is demoted.
     private List<PeerAddress> others(GroupSettings wanted) {
         return wanted.members().stream()
                 .filter(member -> !member.nodeId().equals(settings.nodeId()))
@@ -322,9 +338,10 @@ public final class Formation {
         return replies;
     }
 
-    /// Whether the other node's configuration has another Raft port for a voter than ours: one of the two can't reach it, and which
-    /// one counts would depend on who leads. A host may have several names. What a node says that was restarted since the group was founded
-    /// names no ports.
+    /// Returns whether the other node's configuration has a different Raft port for some voter than
+    /// this node's. One of the two nodes then cannot reach that voter, and which port applies would
+    /// depend on who leads. Hosts are not compared, because a host may have several names. A node
+    /// that has restarted since the group was founded reports no ports.
     private boolean hasOtherPorts(String node, ProbeReply probe, GroupSettings wanted) {
         ConfiguredPeers ours = ConfiguredPeers.of(wanted);
         for (int i = 0; i < probe.getVoterAddressesCount(); i++) {
@@ -348,7 +365,8 @@ public final class Formation {
         return false;
     }
 
-    /// What one that isn't to be a member any more, or not there, says; nothing as long as it would found the group with others.
+    /// Probes a node that is no longer a configured member, or no longer at this address. Returns
+    /// empty for as long as that node would found the group with different voters.
     private Optional<ProbeReply> probeFormer(PeerAddress former, GroupSettings wanted)
             throws InterruptedException {
         return probe(former.hostPort(), former)

@@ -7,8 +7,9 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// What this node must remember about its log in each group: who founded it, the cluster id that clients
-/// see, and how far the node has come with joining. Stored beside the identity. Thread-safe.
+/// Persists what this node must remember about its Raft log in each group: the founders (the
+/// initial voters), the cluster id that clients see, and the node's progress in joining. The
+/// records are stored in the same file as the node's Raft identity. Thread-safe.
 public final class Founders implements AutoCloseable {
     private static final String FOUNDERS = "founders.";
     private static final String LOG_MADE = "log_made.";
@@ -19,12 +20,12 @@ public final class Founders implements AutoCloseable {
     private final IdentityFile file;
     private final Map<String, String> identity;
 
-    /// As it is stored. Replaced under this object's lock.
+    /// The records as they are on disk. Replaced under this object's lock.
     private volatile Map<UUID, Group> groups;
 
     private boolean closed; // guarded by this
 
-    /// What is known of this node's log in a group.
+    /// The persisted facts about this node's Raft log in one group.
     private record Group(List<String> founders, long publicId, boolean logMade, Progress progress) {
         static final Group UNKNOWN = new Group(List.of(), 0, false, Progress.SETTLED);
 
@@ -33,18 +34,22 @@ public final class Founders implements AutoCloseable {
         }
     }
 
-    /// How far a node has come with joining.
+    /// The progress of this node in joining a Raft group.
     private enum Progress {
-        /// It has left the group, and its new log does not yet reach its return.
+        /// The node has left the group, and its new log does not yet reach the entry that adds it
+        /// again.
         EMPTIED,
-        /// All that it has was fetched from others, and it has not had its final role yet.
+        /// All of the node's data was fetched from other nodes, and the node has not yet reached
+        /// its final role.
         FETCHING,
-        /// It has founded the group or has had its final role, or it has not begun to join.
+        /// The node has founded the group, has reached its final role, or has not begun to join.
         SETTLED
     }
 
-    /// @param identity what else the file says
-    /// @param stored all that it says now
+    /// Loads the records from the content of the identity file.
+    ///
+    /// @param identity the file's other properties, which every write preserves
+    /// @param stored the file's whole current content
     Founders(IdentityFile file, Map<String, String> identity, Properties stored) {
         this.file = file;
         this.identity = Map.copyOf(identity);
@@ -83,21 +88,21 @@ public final class Founders implements AutoCloseable {
         return groups.getOrDefault(id, Group.UNKNOWN);
     }
 
-    /// The identities that a group's log began with; empty if this node joined later.
+    /// Returns the Raft identities that founded a group's log; empty if this node joined later.
     public List<String> of(UUID group) {
         return group(group).founders();
     }
 
-    /// Records the founders of a group, before its log is made.
+    /// Records the founders of a group. Call it before the log is created.
     ///
-    /// @param raftIds empty if this node joins
-    /// @param publicId see [#publicId]
+    /// @param raftIds the founders' identities; empty if this node joins
+    /// @param publicId the cluster id that clients see; see [#publicId]
     public void note(UUID group, List<String> raftIds, long publicId) throws IOException {
         Progress progress = raftIds.isEmpty() ? Progress.FETCHING : Progress.SETTLED;
         store(group, new Group(List.copyOf(raftIds), publicId, isLogMade(group), progress));
     }
 
-    /// Records in one write that this node founds groups alone.
+    /// Records in one write that this node is the sole founder of the given groups.
     void noteAlone(List<UUID> ids, String raftId) throws IOException {
         Map<UUID, Group> founded = new TreeMap<>();
         for (UUID id : ids) {
@@ -107,25 +112,27 @@ public final class Founders implements AutoCloseable {
         store(founded);
     }
 
-    /// Records that this node gives up its log of a group. If it comes back, it joins.
+    /// Records that this node abandons its log of a group. If the node returns to the group, it has
+    /// to join.
     ///
-    /// @param publicId of the group that it would join
+    /// @param publicId the client-visible cluster id of the group that the node would join
     void forget(UUID group, long publicId) throws IOException {
         store(group, new Group(List.of(), publicId, true, Progress.EMPTIED));
     }
 
-    /// Returns the cluster id that clients of a group see. It is 0 for a group that a node of version
-    /// 0.2.0 has founded: that one's id follows from the cluster's name.
+    /// Returns the cluster id that clients of a group see. It is 0 for a group that a node of
+    /// version 0.2.0 has founded, whose id is derived from the cluster's name.
     public long publicId(UUID group) {
         return group(group).publicId();
     }
 
-    /// Whether this identity has had a log in the group, and so perhaps voted: if that log is gone, it must not begin another.
+    /// Returns whether this identity has ever had a log in the group, and so may have voted. If
+    /// that log is lost, the identity must not start another one.
     public boolean isLogMade(UUID group) {
         return group(group).logMade();
     }
 
-    /// Notes that there's a log now, unless that is known already.
+    /// Records that a log exists, unless that is already recorded.
     public void noteLogMade(UUID group) throws IOException {
         if (!isLogMade(group)) {
             Group known = group(group);
@@ -133,18 +140,19 @@ public final class Founders implements AutoCloseable {
         }
     }
 
-    /// Returns whether this node has begun to join a group, and has not had its final role yet.
+    /// Returns whether this node has begun to join a group and has not yet reached its final role.
     public boolean isFetching(UUID group) {
         return group(group).progress() != Progress.SETTLED;
     }
 
-    /// Returns whether this identity may have acknowledged entries that its log no longer has. It must
-    /// not vote then.
+    /// Returns whether this identity may have acknowledged entries that its log no longer has. It
+    /// must not vote then.
     public boolean isEmptied(UUID group) {
         return group(group).progress() == Progress.EMPTIED;
     }
 
-    /// Records the id of the log that this node joins. The group may have been forced since it left.
+    /// Records the client-visible cluster id of the log that this node joins. The id may have
+    /// changed through `--force-new-cluster` since the node left.
     void notePublicId(UUID group, long publicId) throws IOException {
         Group known = group(group);
         if (publicId != PublicIds.BY_NAME && publicId != known.publicId()) {
@@ -152,7 +160,7 @@ public final class Founders implements AutoCloseable {
         }
     }
 
-    /// Records that the log reaches the entry that has added this node.
+    /// Records that the log has caught up to the entry that added this node.
     void noteRefilled(UUID group) throws IOException {
         store(group, group(group).with(Progress.FETCHING));
     }
@@ -193,7 +201,7 @@ public final class Founders implements AutoCloseable {
         groups = Map.copyOf(changed);
     }
 
-    /// Touches the file no more.
+    /// Rejects all further writes to the file.
     @Override
     public synchronized void close() {
         closed = true;

@@ -15,18 +15,21 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// How this process gives a group up. Thread-safe.
+/// Performs this node's side of leaving a Raft group. It asks the leader to confirm that the node
+/// was removed, and moves the node's log and store for that group aside. Thread-safe.
 ///
-/// @param folders the group's in the log's directory
-/// @param members reaches the group's members by their identities
+/// @param folders the group's folders in the log directory
+/// @param members reaches the group's members by their Raft identities
 public record GroupLeaver(
         NodeSettings settings, RaftIdentity identity, RaftFolders folders, PeerSender members) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupLeaver.class);
 
-    /// Asks voters whether this node is out of the group for good. Only a leader that proves to be one says so.
+    /// Asks the voters whether this node is permanently out of the group. Only a leader that proves
+    /// its leadership confirms that.
     ///
-    /// @param wanted whether this node wants to be
-    /// @param gone gets the leader's reply if so, on any thread, perhaps more than once
+    /// @param wanted whether this node wants to leave
+    /// @param gone receives the leader's response if the node is out; runs on any thread, possibly
+    ///     more than once
     public void ask(Collection<String> voters, boolean wanted, Consumer<LeaveReply> gone) {
         String self = identity.raftId();
         for (String voter : voters) {
@@ -47,12 +50,14 @@ public record GroupLeaver(
         }
     }
 
-    /// Gives up what this node has of a group that it isn't in and that isn't open. What it has only fetched is deleted: others have it,
-    /// and each attempt to join that a crash ends would leave another copy.
+    /// Abandons this node's data of a group that is not open and of which the node is not a member.
+    /// The data is moved aside. Data that was only fetched during an unfinished join is deleted:
+    /// other nodes have it, and each join that ends in a crash would otherwise leave another copy.
     ///
-    /// @param publicId of the group that the node is to join
+    /// @param publicId the client-visible cluster id of the group that the node is going to join
     public void giveUp(GroupSettings group, long publicId) throws IOException {
-        // An emptied identity still has its whole copy if it crashed while it put that aside.
+        // An identity marked as emptied still has its full copy if it crashed while moving that
+        // copy aside.
         boolean fetched =
                 identity.founders().isFetching(group.id())
                         && !identity.founders().isEmptied(group.id());
@@ -70,21 +75,22 @@ public record GroupLeaver(
         }
     }
 
-    /// Puts what this node has of a group aside. It must be closed.
+    /// Moves this node's log and store of a group aside. The group must be closed.
     ///
-    /// @return where it is
+    /// @return the directories to which they were moved
     public List<Path> putAside(GroupSettings group) throws IOException {
         return putAside(group, identity.founders().publicId(group.id()));
     }
 
-    /// Returns a new relative path for what this node puts aside of a group.
+    /// Returns a fresh relative path to which a group's files can be moved aside.
     static Path stamp(GroupSettings group) {
         return Path.of(
                 "left", "%s-%s-%d".formatted(group.name(), group.id(), System.currentTimeMillis()));
     }
 
     private List<Path> putAside(GroupSettings group, long publicId) throws IOException {
-        // Before the log is gone, which otherwise would count as lost if the group came back.
+        // Record this before moving the log. Otherwise the log would count as lost if this node
+        // returned to the group.
         identity.founders().forget(group.id(), publicId);
         Path stamp = stamp(group);
         Path log = settings.walDirectory().resolve(stamp);

@@ -23,8 +23,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// How this process comes to have a group: it has Ratis open the group's files, found its log, or make an empty one, and then has
-/// the leader make it a member. Used by the thread that opens the group.
+/// Opens one Raft group on this node. It has Ratis open the group's existing files, found
+/// (bootstrap) a new log, or create an empty log. With an empty log, it then asks the leader to add
+/// this node as a member.
+///
+/// Used by the thread that opens the group.
 public final class GroupOpener {
     private static final Logger LOG = LoggerFactory.getLogger(GroupOpener.class);
 
@@ -42,16 +45,21 @@ public final class GroupOpener {
 
     private final Origin origin;
 
-    /// Whether Ratis was given the group, and may have its files open or be about to open them.
+    /// Whether the group was handed to Ratis, which may then have its files open or be about to
+    /// open them.
     private volatile boolean given;
 
-    /// With whom this node would found the group now; none if it wouldn't, or doesn't know yet.
+    /// The voters with which this node would currently found the group; empty if it would not, or
+    /// does not know yet.
     private volatile List<String> foundingVoters = List.of();
 
-    /// @param group asked again and again: what the group is to be may change
-    /// @param tls of the channel to the other nodes; null for plain text
-    /// @param electionTimeoutMax as it suits the distance between the nodes
-    /// @throws IOException if what was restored can't be read
+    /// Creates the opener of one group.
+    ///
+    /// @param group supplies the group's settings; called repeatedly, because they may change
+    /// @param tls the TLS settings for connections to the other nodes; null for plain text
+    /// @param electionTimeoutMax the maximum election timeout, which reflects the latency between
+    ///     the nodes
+    /// @throws IOException if the state restored from a snapshot cannot be read
     public GroupOpener(
             NodeSettings settings,
             RaftIdentity identity,
@@ -74,17 +82,20 @@ public final class GroupOpener {
         this.origin = new Origin(restored.origin());
     }
 
-    /// What names the restored state that the group begins or has begun with on this node; empty if there is none.
+    /// Returns the name of the restored state that the group starts or has started from on this
+    /// node; empty if there is none.
     public String origin() {
         return origin.name();
     }
 
-    /// The voters with which this node would found the group now, by node id; none if it wouldn't.
+    /// Returns the node ids of the voters with which this node would currently found the group;
+    /// empty if it would not.
     public List<String> foundingVoters() {
         return foundingVoters;
     }
 
-    /// The Raft address that this node has for a member by its node id; null if that is none.
+    /// Returns the configured Raft address of a member, or null if the node id is not a configured
+    /// member.
     public @Nullable String addressOf(String nodeId) {
         return ConfiguredPeers.of(group.get())
                 .address(nodeId)
@@ -96,7 +107,8 @@ public final class GroupOpener {
         return identity.raftId();
     }
 
-    /// Whether nobody else may know of the group's log.
+    /// Returns whether this node is the only configured member, so that no other node can know the
+    /// group's log.
     private boolean isAlone() {
         return group.get().members().stream()
                 .map(PeerAddress::nodeId)
@@ -104,7 +116,8 @@ public final class GroupOpener {
                 .equals(List.of(settings.nodeId()));
     }
 
-    /// Has Ratis open the group's files, or makes them when it is clear how.
+    /// Has Ratis open the group's files. If there is no log, first blocks until it is clear whether
+    /// this node founds or joins the group, and then creates the files.
     public void enter(boolean hasLog) throws IOException, InterruptedException {
         Founders known = identity.founders();
         GroupSettings entered = group.get();
@@ -115,16 +128,16 @@ public final class GroupOpener {
             Formation.Entry entry = entry();
             known.note(entered.id(), entry.founders(), entry.publicId());
             if (entry.founders().isEmpty()) {
-                // The others have the restored state too, and what has changed since.
+                // The other nodes have the restored state too, plus all later changes.
                 restored.putBack();
             } else {
                 LOG.info("founding group {} with {}", entered.name(), entry.founders());
                 takeRestored(entered);
             }
         }
-        // A founder's log may not hold its members yet, if the process died before the first
-        // election.
-        // Later Ratis must not fall back to the founders: a sole founder would elect itself.
+        // A founder's log may not contain a configuration yet, if the process died before the first
+        // election. Once it does, Ratis must not fall back to the founders: a sole founder would
+        // elect itself.
         boolean hasMembers =
                 new RaftFolders(settings.walDirectory(), entered.id()).hasConfiguration();
         List<String> founders = hasMembers ? List.of() : known.of(entered.id());
@@ -155,16 +168,18 @@ public final class GroupOpener {
         }
     }
 
-    /// Whether Ratis was given the group.
+    /// Returns whether the group was handed to Ratis.
     public boolean wasGiven() {
         return given;
     }
 
-    /// Asks whether this node, which has a log, was taken out of the group for good.
+    /// Asks the other nodes whether this node, which has a log, was permanently removed from the
+    /// group.
     ///
-    /// @return the public id of the group if so
-    /// @throws DirectoryException if it was removed by its name, or if others have founded the group anew: what this node has may be all
-    ///     that is left of the data
+    /// @return the group's client-visible cluster id if the node was removed; otherwise empty
+    /// @throws DirectoryException if the node was removed explicitly (`etcdctl member remove`), or
+    ///     if other nodes have founded the group again; this node may then hold the only remaining
+    ///     copy of the data
     public OptionalLong goneFrom() throws IOException, InterruptedException {
         if (isAlone()) {
             return OptionalLong.empty();
@@ -187,8 +202,8 @@ public final class GroupOpener {
                                         settings.walDirectory(),
                                         settings.dataDirectory()));
             }
-            // The leader does not say so if a new member has taken the node id of one that was
-            // leaving.
+            // The leader does not report the removal if a new member has taken over the node id of
+            // the leaving one.
             if (gone.get().removed() || (left.fixed() && addressOf(settings.nodeId()) == null)) {
                 throw new DirectoryException(
                         "%s was removed from the cluster (etcdctl member remove): to add it again as a new member, move %s and %s aside"
@@ -199,8 +214,9 @@ public final class GroupOpener {
         }
     }
 
-    /// What shows that the others have another log than this node; empty if nothing does. One that has joined knows no founders. But a
-    /// leader of its log has all that was ever committed there.
+    /// Describes the evidence that the other nodes have a different log than this node; empty if
+    /// there is none. A node that has joined does not know the founders. However, a leader of the
+    /// same log must have every entry that was ever committed in it.
     private Optional<String> difference(
             GroupSettings left, Formation formation, Formation.Gone gone)
             throws IOException, InterruptedException {
@@ -225,7 +241,8 @@ public final class GroupOpener {
 
     private Formation.Entry entry() throws InterruptedException {
         List<String> alone = List.of(self());
-        // It may be alone by what was noted only: others are told that the group exists, and join.
+        // The node may be the sole founder only according to its records. The other members are
+        // then configured for an existing group, and join.
         if (isAlone() || identity.founders().of(group.get().id()).equals(alone)) {
             return new Formation.Entry(
                     alone, PublicIds.ofNewLog(group.get().id(), alone, List.of()));
@@ -235,10 +252,10 @@ public final class GroupOpener {
         }
     }
 
-    /// Waits for a condition that only a leader can bring about, and asks now and then whether this node
-    /// is out of the group.
+    /// Waits for a condition that only a leader can bring about, and periodically asks whether this
+    /// node was removed from the group.
     ///
-    /// @return false if it is out, and has to join
+    /// @return false if the node was removed and has to join
     public boolean awaitUnlessGone(BooleanSupplier condition)
             throws IOException, InterruptedException {
         long patience = 2 * electionTimeoutMax.toNanos();
@@ -258,12 +275,13 @@ public final class GroupOpener {
         return true;
     }
 
-    /// Whether this node has a log that it founded with others, or has taken part in.
+    /// Returns whether this node could have been removed from the group. That is possible if its
+    /// log had entries, or if it has a log of which it is a founder.
     public boolean mayBeGone(boolean hasLog, boolean hadEntries) {
         return hadEntries || (hasLog && !identity.founders().of(group.get().id()).isEmpty());
     }
 
-    /// Joins the group, and returns when this node has its final role there.
+    /// Joins the group, and blocks until this node has its final role in it.
     public void join(RaftView view) throws IOException, InterruptedException {
         try (PeerClients configured = configuredClients()) {
             new Joiner(
@@ -282,7 +300,7 @@ public final class GroupOpener {
         identity.founders().noteSettled(group.get().id());
     }
 
-    /// Connections to the other members, by node id, and to any node by "host:port".
+    /// Returns connections that reach the other members by node id, and any node by "host:port".
     private PeerClients configuredClients() {
         return PeerClients.forStart(
                 self(),

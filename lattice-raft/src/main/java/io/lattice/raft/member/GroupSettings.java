@@ -9,14 +9,17 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// A Raft group as this node is to have it.
+/// The desired configuration of one Raft group, as this node knows it.
 ///
-/// @param name for people
-/// @param id the same on all its members
-/// @param peers its voters by the configuration or the manifest, by their node ids
-/// @param listeners the nodes that have its data and don't vote
-/// @param fixed whether its voters are in the configuration of every node, and not in a manifest that may change while the group is founded
-/// @param existing whether others have founded it: a node without data joins, and founds nothing
+/// @param name the human-readable name
+/// @param id the group's id, the same on all members
+/// @param peers the voters, according to the node's configuration or the manifest (the control
+///     plane's description of the cluster)
+/// @param listeners the members that replicate the group's data and do not vote
+/// @param fixed whether the voters are listed in every node's configuration, rather than in a
+///     manifest that may change while the group is being founded (bootstrapped)
+/// @param existing whether other nodes have already founded the group; a node without data then
+///     joins it and never founds it
 /// @param durability when writes are acknowledged
 public record GroupSettings(
         String name,
@@ -31,7 +34,7 @@ public record GroupSettings(
         listeners = List.copyOf(listeners);
     }
 
-    /// A group that its members found if nobody has.
+    /// Creates the settings of a group that its members found if it does not exist yet.
     public GroupSettings(
             String name,
             UUID id,
@@ -42,14 +45,14 @@ public record GroupSettings(
         this(name, id, peers, listeners, fixed, false, durability);
     }
 
-    /// A group of voters only, which may change.
+    /// Creates the settings of a group that has only voters, and whose voters may change.
     public GroupSettings(String name, UUID id, List<PeerAddress> peers) {
         this(name, id, peers, List.of(), false, Durability.QUORUM);
     }
 
-    /// A member and where its Raft port is.
+    /// The node id of a group member, with the host and port of its Raft endpoint.
     public record PeerAddress(String nodeId, String host, int port) {
-        /// Reads what [#hostPort()] gives.
+        /// Parses an address in the format of [#hostPort()].
         static PeerAddress of(String nodeId, String hostPort) {
             HostAndPort address = HostAndPort.fromString(hostPort);
             return new PeerAddress(nodeId, address.getHost(), address.getPort());
@@ -60,7 +63,7 @@ public record GroupSettings(
         }
     }
 
-    /// The same with one member only.
+    /// Returns a copy of these settings that has only the given member.
     GroupSettings withOnly(PeerAddress member, boolean listener) {
         return new GroupSettings(
                 name,
@@ -72,7 +75,7 @@ public record GroupSettings(
                 durability);
     }
 
-    /// Where a member's Raft port is, "host:port"; empty if it is no member.
+    /// Returns a member's Raft address as "host:port"; empty if the node is not a member.
     String addressOf(String nodeId) {
         return members().stream()
                 .filter(member -> member.nodeId().equals(nodeId))
@@ -81,10 +84,10 @@ public record GroupSettings(
                 .orElse("");
     }
 
-    /// Returns the place of a node that asks to join in a role. Where the members are fixed, a node that
-    /// was renamed is found by its address.
+    /// Returns the configured entry of a node that asks to join in the given role. If the members
+    /// are fixed, a renamed node is found by its address.
     ///
-    /// @param address "host:port" by the node's own configuration
+    /// @param address "host:port" according to the joining node's own configuration
     Optional<PeerAddress> placeOf(String nodeId, String address, boolean listener) {
         List<PeerAddress> places = listener ? listeners : peers;
         return new ConfiguredPeers(places)
@@ -96,27 +99,27 @@ public record GroupSettings(
                                 .findFirst());
     }
 
-    /// Voters and listeners.
+    /// Returns the voters followed by the listeners.
     List<PeerAddress> members() {
         return Stream.concat(peers.stream(), listeners.stream()).toList();
     }
 
-    /// The voters' node ids, in order.
+    /// Returns the voters' node ids, sorted.
     public List<String> voters() {
         return nodeIds(false);
     }
 
-    /// The node ids that are to be members in one role, in order.
+    /// Returns the node ids of the configured listeners or voters, sorted.
     List<String> nodeIds(boolean listener) {
         return (listener ? listeners : peers).stream().map(PeerAddress::nodeId).sorted().toList();
     }
 
-    /// Whether a node is to be a listener.
+    /// Returns whether a node is configured as a listener.
     boolean listens(String nodeId) {
         return listeners.stream().anyMatch(p -> p.nodeId().equals(nodeId));
     }
 
-    /// Returns the restored state that the group's log would begin with.
+    /// Returns the state restored from a snapshot that the group's log would start from.
     RestoredState restoredState(NodeSettings node) {
         Path store = storeDirectory(node.dataDirectory());
         return id.equals(node.clusterId())
@@ -124,7 +127,7 @@ public record GroupSettings(
                 : RestoredState.ofFurtherGroup(node.dataDirectory(), store);
     }
 
-    /// Where the group's state is below a node's data directory.
+    /// Returns the directory of the group's store within a node's data directory.
     public Path storeDirectory(Path dataDirectory) {
         return storeDirectory(dataDirectory, id);
     }

@@ -14,22 +14,25 @@ import java.util.Properties;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A file `IDENTITY` in each of a node's two directories, with the same content, that marks them as belonging together.
+/// Reads and writes the `IDENTITY` file, which marks a node's data directory and log directory as
+/// belonging together. Both directories hold a copy with the same content.
 ///
-/// It is written beside both places before it is moved into either, so that a crash between the two moves is finished at
-/// the next start and isn't taken for a swapped volume. Not thread-safe.
+/// A write creates a temporary file in both directories before it renames either into place. After
+/// a crash between the two renames, the next start can therefore finish the write, and does not
+/// mistake the difference for a swapped volume. Not thread-safe.
 ///
-/// @param directories two
+/// @param directories exactly two directories
 record IdentityFile(List<Path> directories) {
-    /// The copy of the control plane's manifest, which may be written before the identity.
+    /// The name of the local copy of the control plane's manifest, which may be written before the
+    /// identity.
     private static final String MANIFEST_COPY = "MANIFEST";
 
     private static final String NAME = "IDENTITY";
     private static final String SCRATCH_NAME = NAME + ".tmp";
 
-    /// What it says in each directory, empty where there is none.
+    /// Returns the file's content for each directory; empty properties where the file is missing.
     ///
-    /// @throws DirectoryException if a directory without it holds something else
+    /// @throws DirectoryException if a directory without the file contains foreign files
     List<Properties> read() throws IOException {
         finishWrite();
         List<Properties> contents = new ArrayList<>();
@@ -43,8 +46,9 @@ record IdentityFile(List<Path> directories) {
         return contents;
     }
 
-    /// Makes the second move of a [#write] that died after the first: what stands in one directory waits in the
-    /// other. A file that waits in both was never in force.
+    /// Completes a [#write] that crashed between its two renames. In that case, the temporary file
+    /// of one directory equals the final file of the other. If both files are still temporary, the
+    /// write never took effect.
     private void finishWrite() throws IOException {
         for (int i = 0; i < directories.size(); i++) {
             Path waiting = directories.get(i).resolve(SCRATCH_NAME);
@@ -68,8 +72,8 @@ record IdentityFile(List<Path> directories) {
                     .filter(name ->
                             !name.equals(DirectoryLocks.FILE)
                                     && !name.equals("lost+found")
-                                    // The control plane's manifest is there before the node has its
-                                    // place.
+                                    // The control plane's manifest arrives before the node is
+                                    // assigned to a group.
                                     && !name.startsWith(MANIFEST_COPY)
                                     && !name.equals(RestoredState.FOLDER)
                                     && !name.startsWith(NAME))
@@ -82,7 +86,7 @@ record IdentityFile(List<Path> directories) {
         }
     }
 
-    /// Replaces it in both directories.
+    /// Replaces the file in both directories.
     void write(Properties content) throws IOException {
         StringWriter text = new StringWriter();
         content.store(text, "Lattice: which node these files belong to. Do not edit.");

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The nodes that ask this leader to add them, each with the newest identity that asked. Checks that
-/// this identity answers at the address where the other members would reach it.
+/// Tracks the nodes that ask this leader to add them to the Raft group. For each node it keeps the
+/// Raft identity that asked most recently. It verifies that this identity responds at the address
+/// where the other members would reach it.
 ///
 /// Thread-safe. No method blocks.
 final class JoinRequests {
@@ -24,7 +25,8 @@ final class JoinRequests {
     /// The connection to a node that has not asked for this long is closed.
     private static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /// The node is told the reason for every refusal. The log repeats it only this often.
+    /// The minimum interval between log messages about a node's refusals. The node itself receives
+    /// the reason every time.
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final PeerSender members;
@@ -45,13 +47,15 @@ final class JoinRequests {
         }
     }
 
-    /// @param members reaches members and, through [#addressOf], newcomers
+    /// Creates an empty tracker.
+    ///
+    /// @param members reaches members and, through [#addressOf], joining nodes
     JoinRequests(PeerSender members) {
         this.members = members;
     }
 
-    /// Returns the address of a newcomer's Raft port, or null if this identity has not asked recently
-    /// or a newer identity of the node has.
+    /// Returns the Raft address of a joining node. Returns null if this identity has not asked
+    /// recently, or if a newer identity of the same node has asked since.
     @Nullable String addressOf(String raftId) {
         Newcomer newcomer = newest.get(RaftId.parse(raftId).node());
         return newcomer != null
@@ -61,11 +65,11 @@ final class JoinRequests {
                 : null;
     }
 
-    /// Probes an address and calls one of the two callbacks, at once or on an event loop.
+    /// Probes an address and calls one of the two callbacks, immediately or on an event loop.
     ///
-    /// @param raftId the identity that should answer
-    /// @param identified gets the newcomer's reply
-    /// @param refused gets the reason why the node cannot be added
+    /// @param raftId the identity that is expected to respond
+    /// @param identified receives the joining node's response
+    /// @param refused receives the reason why the node cannot be added
     void identify(
             String raftId,
             PeerAddress address,

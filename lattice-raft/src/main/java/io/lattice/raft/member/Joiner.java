@@ -21,12 +21,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The newcomer's side of joining: polls the other nodes until their leader has given this node its final
-/// role. The log says what keeps the node waiting. Used by the thread that opens the group.
+/// Performs the joining node's side of joining a Raft group. It polls the other nodes until their
+/// leader has given this node its final role, voter or listener (non-voting member). While it
+/// waits, it periodically logs the reason. Used by the thread that opens the group.
 ///
-/// @param group read for each poll, because the members may change
+/// @param group supplies the group's settings; read for each poll, because the members may change
 /// @param peers reaches the other nodes by their node ids, and any node by "host:port"
-/// @param view of this node's division, which is open
+/// @param view read access to this node's Ratis division (its instance of the group), which must be
+///     open
 record Joiner(
         NodeSettings settings,
         Supplier<GroupSettings> group,
@@ -42,9 +44,9 @@ record Joiner(
     private static final long PAUSE_MS = 100;
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /// Returns when this node has its final role.
+    /// Blocks until this node has its final role.
     ///
-    /// @throws InterruptedException also if the node stops
+    /// @throws InterruptedException if the thread is interrupted or the node stops
     void join() throws IOException, InterruptedException {
         UUID id = group.get().id();
         long reportedNanos = System.nanoTime();
@@ -82,16 +84,16 @@ record Joiner(
 
     /// Returns whether this node has stored a committed configuration that names it.
     private boolean isConfirmedByLog(JoinReply accepted) {
-        // A leader of version 0.2.0 says neither `pending` nor `member_at`.
+        // A leader of version 0.2.0 sets neither `pending` nor `member_at`.
         boolean committed = accepted.getMemberAt() > 0 || !accepted.getPending();
         return committed
                 && view.isMember()
                 && Math.max(view.flushedIndex(), view.appliedIndex()) >= accepted.getMemberAt();
     }
 
-    /// Asks the other nodes in turn, and returns the first reply that accepts this node.
+    /// Asks the other nodes one at a time, and returns the first response that accepts this node.
     ///
-    /// @param obstacles gets what the others say against it
+    /// @param obstacles receives the reasons why the other nodes did not accept it
     private Optional<JoinReply> askAll(GroupSettings wanted, List<String> obstacles) {
         JoinRequest request =
                 JoinRequest.newBuilder()

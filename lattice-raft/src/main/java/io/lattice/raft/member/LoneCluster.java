@@ -33,16 +33,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes this node the only voter of what it has, in groups whose majority is lost for good. Runs before
-/// the node starts.
+/// Implements `--force-new-cluster`: makes this node the only voter of each Raft group that has
+/// permanently lost its quorum, keeping the data that this node has. Runs before the node starts.
 ///
-/// The node gets a new identity, so that a node that comes back from the former cluster finds none of its
-/// members in the new one. The state of each lost group becomes one that a new log begins with
-/// ([RestoredState]), and the former log and state are put aside. In a group that still has a leader, the
-/// node joins again under its new identity. The whole procedure can be repeated after a crash.
+/// The node gets a new Raft identity, so that a node returning from the former cluster finds none
+/// of its members in the new one. The state of each lost group becomes the initial state of a new
+/// log ([RestoredState]), and the former log and state are moved aside. If a group still has a
+/// leader, the node rejoins it under its new identity. The whole procedure can be repeated after a
+/// crash.
 ///
-/// @param groups all groups in which this node has a place
-/// @param tls of the Raft ports; null for plain text
+/// @param groups all groups of which this node is a configured member
+/// @param tls the TLS settings of the Raft ports; null for plain text
 public record LoneCluster(
         NodeSettings settings,
         List<GroupSettings> groups,
@@ -50,7 +51,8 @@ public record LoneCluster(
         Duration electionTimeoutMax) {
     private static final Logger LOG = LoggerFactory.getLogger(LoneCluster.class);
 
-    /// A node on a busy machine may miss one probe. Taking it for lost would leave two clusters.
+    /// The number of probe rounds. A node on a busy machine may miss one probe, and treating it as
+    /// lost would result in two clusters.
     private static final int PROBES = 4;
 
     private static final long PAUSE_MS = 500;
@@ -84,8 +86,8 @@ public record LoneCluster(
         return Files.exists(store(group)) || group.restoredState(settings).isWaiting();
     }
 
-    /// Returns the groups that no other running node has; there is at least one. A node with data does not
-    /// found an empty group in the place of one that it never had.
+    /// Returns the groups that no other running node has; there is at least one. A node that has
+    /// data does not found an empty group to replace a group of which it never had data.
     private List<GroupSettings> forcedGroups(String self) throws InterruptedException {
         Map<GroupSettings, Map<String, ProbeReply>> running = runningMembers(self);
         boolean empty = groups.stream().noneMatch(this::hasData);
@@ -112,7 +114,8 @@ public record LoneCluster(
     private Map<GroupSettings, Map<String, ProbeReply>> runningMembers(String self)
             throws InterruptedException {
         Map<GroupSettings, Map<String, ProbeReply>> running = new HashMap<>();
-        // Both ways: the peer URLs that count are in the store, which is not open.
+        // Try both TLS and plain text: the authoritative peer URLs are in the store, which is not
+        // open.
         try (PeerClients plain =
                         new PeerClients(self, address -> address, null, electionTimeoutMax);
                 PeerClients secured =
@@ -158,8 +161,7 @@ public record LoneCluster(
         var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store(group)));
         RestoredState state = group.restoredState(settings);
         // Either the node was joining with a restored state, or an interrupted attempt has copied
-        // the
-        // state and put the log aside.
+        // the state and moved the log aside.
         if (state.isWaiting() && (former.founders().isFetching(group.id()) || !folders.hasLog())) {
             LOG.warn("a new cluster begins with the waiting state of group {}", group.name());
             return;
@@ -185,8 +187,8 @@ public record LoneCluster(
                         : "");
     }
 
-    /// Moves the log first, so that the node cannot start as a member of the former cluster with a log and
-    /// no store.
+    /// Moves a group's log and store aside. The log moves first, so that the node cannot start as a
+    /// member of the former cluster with a log and no store.
     private void putAside(GroupSettings group) throws IOException {
         Path stamp = GroupLeaver.stamp(group);
         Path log = settings.walDirectory().resolve(stamp);

@@ -8,19 +8,24 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// How long a majority of the voters that could found a group waits for the others. Used by one thread.
+/// Times how long a majority of voters that is ready to found (bootstrap) a Raft group waits for
+/// the remaining voters. Used by one thread.
 final class MajorityWait {
-    /// Nodes that are started together should found the log together, and one that has data may be restarting.
+    /// How long the majority waits. Nodes that are started together should found the log together,
+    /// and a node that has data may be restarting.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /// Since when nobody is missing but silent voters, fewer than half.
+    /// The time since which the only missing nodes have been a minority of unresponsive voters;
+    /// null if that is not the case.
     private @Nullable Long sinceNanos;
 
-    /// Whether a majority has waited long enough. Whoever answers and doesn't agree is waited for, and so is a listener.
+    /// Returns whether a majority has waited long enough to found the group without the others. The
+    /// wait never ends while a node responds but disagrees, or while a listener (a non-voting
+    /// member) is missing.
     ///
-    /// @param self the node that asks, which would found the group
-    /// @param agreeing other nodes that would
-    /// @param silent nodes that give no answer
+    /// @param self this node, which is ready to found the group
+    /// @param agreeing the other nodes that are ready to found it
+    /// @param silent the nodes that do not respond
     boolean isOver(
             GroupSettings wanted,
             String self,

@@ -28,12 +28,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The leader's side of membership: moves the Raft configuration towards the wanted members, one step at
-/// a time. docs/membership.md describes the states and the steps.
+/// Performs the leader's side of membership changes: moves the Raft configuration towards the
+/// desired members, one step at a time. docs/membership.md describes the states and the steps.
 ///
-/// A member enters and leaves the group as a listener. The voters change only when a member changes its
-/// role, and the member keeps its log and its store when it does. No progress is kept here: each step
-/// follows from the configuration, so any leader can continue what another has begun. Thread-safe.
+/// A member enters and leaves the group as a listener (a non-voting member, like etcd's learner).
+/// The set of voters changes only when a member changes its role, and the member keeps its log and
+/// its store when it does. This class stores no progress. Each step follows from the current
+/// configuration, so any leader can continue a change that another has begun. Thread-safe.
 public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
@@ -43,7 +44,8 @@ public final class Membership {
     /// A member that has been silent for this long is removed without its consent.
     private static final long DEAD_MS = TimeUnit.SECONDS.toMillis(15);
 
-    /// A failed transfer of leadership has stalled writers, so it is repeated only after this pause.
+    /// The delay before a failed leadership transfer is retried, because each attempt stalls
+    /// writers.
     private static final long FAILED_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final RaftView view;
@@ -53,22 +55,24 @@ public final class Membership {
     private final Promotions promotions;
     private final Admissions admissions;
 
-    /// When members last agreed to leave. The consent guards against a leader with an outdated manifest.
+    /// The time at which each member last agreed to leave. Requiring consent guards against a
+    /// leader with an outdated manifest (the control plane's description of the cluster).
     private final Map<String, Long> leaving = new ConcurrentHashMap<>();
 
     private volatile @Nullable Long failedNanos;
 
-    /// Work that precedes the addition of a member.
+    /// A task that the leader runs before it adds a member to the Raft group.
     @FunctionalInterface
     public interface Preparation {
-        /// May take seconds.
+        /// Runs the task, which may take seconds.
         void run() throws IOException;
     }
 
-    /// Creates the membership of one group.
+    /// Creates the membership manager of one group.
     ///
     /// @param members reaches members and, through [#addressOf], nodes that ask to join
-    /// @param preparation makes a checkpoint, so that a newcomer need not replay a long log
+    /// @param preparation creates a checkpoint (an on-disk snapshot of the store), so that a
+    ///     joining node need not replay a long log
     public Membership(
             RatisCalls calls,
             RaftView view,
@@ -85,10 +89,10 @@ public final class Membership {
         this.admissions = new Admissions(changes, leadership, promotions, members, preparation);
     }
 
-    /// Answers a node that asks to join.
+    /// Handles a node's request to join.
     ///
-    /// @param group names the members that may join, with their roles and addresses
-    /// @param callback runs at once, on an event loop or on a virtual thread
+    /// @param group lists the members that may join, with their roles and addresses
+    /// @param callback runs immediately, on an event loop or on a virtual thread
     public void join(JoinRequest request, GroupSettings group, Consumer<JoinReply> callback) {
         String nodeId = RaftId.parse(request.getRaftId()).node();
         boolean listener = request.getListener();
@@ -108,8 +112,8 @@ public final class Membership {
                                         group.nodeIds(listener))));
     }
 
-    /// Returns the reply to a node that has no place in the group. If the node was removed while it
-    /// fetched the data, it serves nobody and counts as leaving.
+    /// Returns the refusal for a node that is not a desired member of the group. If the node was
+    /// removed while it was fetching the data, it serves no clients and counts as leaving.
     public JoinReply refuse(JoinRequest request, String reason) {
         if (!view.isReadyLeader()) {
             String leader = view.leader();
@@ -125,18 +129,19 @@ public final class Membership {
         leaving.keySet().retainAll(MemberSet.of(view.configuration()).raftIds());
     }
 
-    /// Returns the address of a node that has recently asked to join, or null.
+    /// Returns the address of a node that has recently asked to join, or null if it has not.
     public @Nullable String addressOf(String raftId) {
         return admissions.addressOf(raftId);
     }
 
-    /// Takes one step towards the wanted members if this node leads. Missing members are not added here,
-    /// because they ask to join.
+    /// Takes one step towards the desired members if this node leads. Missing members are not added
+    /// here, because they send join requests themselves.
     ///
-    /// @param voters node ids
-    /// @param listeners node ids
-    /// @param awaitAllVoters whether a voter keeps its vote until all wanted voters have theirs and keep
-    ///     up. Otherwise a majority of the remaining voters is enough
+    /// @param voters the node ids of the desired voters
+    /// @param listeners the node ids of the desired listeners
+    /// @param awaitAllVoters whether an outgoing voter keeps its vote until all desired voters have
+    ///     been promoted and keep up with the log; otherwise a majority of the remaining voters is
+    ///     enough
     public void reconcile(
             Collection<String> voters, Collection<String> listeners, boolean awaitAllVoters) {
         RaftConfiguration configuration = changes.changeable().orElse(null);
@@ -180,8 +185,8 @@ public final class Membership {
         }
     }
 
-    /// Returns whether a majority of the other voters keeps up. Those that are leaving count too: they
-    /// stay voters for now, and may be dead.
+    /// Returns whether a majority of the other voters keeps up with the log. Voters that are
+    /// leaving count too: they remain voters for the time being, and may be dead.
     private static boolean isMajorityWithout(
             RaftPeer voter, MemberSet current, Set<String> keepUp) {
         List<RaftPeer> others = current.without(voter).voters();
@@ -207,8 +212,9 @@ public final class Membership {
                 || leadership.isSilentFor(raftId, DEAD_MS);
     }
 
-    /// Starts to transfer leadership to a voter that stays, and returns whether it did. This comes before
-    /// any other step, because the voters that stay know better than this node who may join.
+    /// Starts to transfer leadership to a voter that stays, and returns whether it did. This
+    /// precedes any other step, because the voters that stay know better than this node which nodes
+    /// may join.
     private boolean handOver(List<String> staying, Set<String> keepUp) {
         long now = System.nanoTime();
         Long failed = failedNanos;
@@ -225,8 +231,8 @@ public final class Membership {
         return true;
     }
 
-    /// Tells a node whether it is out of the group for good. That requires proof that this node leads,
-    /// and a committed configuration without the node.
+    /// Responds to a node that asks whether it is permanently out of the group. Confirming that
+    /// requires proof that this node leads, and a committed configuration without the asking node.
     public void confirmGone(LeaveRequest request, Duration timeout, Consumer<LeaveReply> callback) {
         String raftId = request.getRaftId();
         if (request.getLeaving()) {

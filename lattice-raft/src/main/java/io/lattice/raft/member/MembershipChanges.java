@@ -15,8 +15,10 @@ import org.slf4j.LoggerFactory;
 
 /// Changes the Raft configuration of a group that this node leads.
 ///
-/// Each change names the configuration that it was derived from, and takes effect only if that is still
-/// the committed one. Callers therefore need no lock: one whose change is refused derives it again.
+/// Each change is a compare-and-set: it names the configuration that it was derived from, and takes
+/// effect only if that is still the committed one. Callers therefore need no lock. A caller whose
+/// change is refused derives it again.
+///
 /// Thread-safe. A call may wait for Ratis' lock, so it must not run on an event loop.
 record MembershipChanges(RatisCalls calls, RaftView view) {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipChanges.class);
@@ -29,9 +31,10 @@ record MembershipChanges(RatisCalls calls, RaftView view) {
                 : Optional.empty();
     }
 
-    /// Adds, removes or moves members.
+    /// Adds members, removes members, or changes their addresses.
     ///
-    /// @return completes with whether the change is committed; never fails
+    /// @return a future that completes with whether the change was committed; it never completes
+    ///     exceptionally
     CompletableFuture<Boolean> change(MemberSet current, MemberSet changed) {
         LOG.info("changing the members from {} to {}", current, changed);
         return begin(current, changed)
@@ -60,9 +63,9 @@ record MembershipChanges(RatisCalls calls, RaftView view) {
         }
     }
 
-    /// Makes a listener a voter, or a voter a listener.
+    /// Promotes a listener (a non-voting member) to voter, or demotes a voter to listener.
     ///
-    /// @param listener whether the member is to be a listener
+    /// @param listener whether the member becomes a listener
     void changeRole(RaftConfiguration current, RaftPeer member, boolean listener) {
         MemberSet changed = MemberSet.of(current).without(member).with(member, listener);
         if (RatisCalls.changeRole(view.division(), current, changed)) {

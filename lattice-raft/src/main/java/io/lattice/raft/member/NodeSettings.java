@@ -7,14 +7,15 @@ import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Which node this is, and where it keeps what it has.
+/// The settings that identify this node and its cluster, and locate the node's files.
 ///
 /// @param nodeId this node's name
-/// @param cluster what the cluster is called
+/// @param cluster the cluster's name
 /// @param clusterId the same on all nodes of the cluster, and different for every cluster
-/// @param dataDirectory where the state machines' files are
-/// @param walDirectory where the Raft logs are
-/// @param boot names the boot of this machine: with another one, what wasn't synced may be lost
+/// @param dataDirectory the directory of the state machines' files
+/// @param walDirectory the directory of the Raft logs
+/// @param boot identifies the current boot of this machine; if it has changed, data that was not
+///     fsynced may have been lost
 public record NodeSettings(
         String nodeId,
         String cluster,
@@ -25,7 +26,8 @@ public record NodeSettings(
     private static final Logger LOG = LoggerFactory.getLogger(NodeSettings.class);
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /// Names the boot of this machine. Where that can't be had, each process takes itself for the first after a loss of power.
+    /// Returns the id of this machine's current boot. If it cannot be read, returns a random id, so
+    /// that each process assumes that it is the first after a power loss.
     public static String currentBoot() {
         try {
             return Files.readString(BOOT_ID).strip();

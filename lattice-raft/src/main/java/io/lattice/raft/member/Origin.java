@@ -5,10 +5,12 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
-/// What a group's log begins with on this node: nothing, or a state that was restored. A log has one beginning, so nodes found it only together
-/// with those that have the same.
+/// The initial state of a Raft group's log on this node: either empty, or restored from a snapshot.
+/// A log has only one initial state, so nodes found (bootstrap) a group together only if their
+/// origins are equal.
 ///
-/// @param name of the restored state, the same on all nodes that restored the same; empty if there is none
+/// @param name the name of the restored state, equal on all nodes that restored the same snapshot;
+///     empty if nothing was restored
 record Origin(String name) {
     static final Origin NOTHING = new Origin("");
 
@@ -16,7 +18,7 @@ record Origin(String name) {
         return !name.isEmpty();
     }
 
-    /// Why this node can't found a group with another one; empty if it can.
+    /// Returns the reason why this node cannot found a group with another node; empty if it can.
     Optional<String> conflict(String node, ProbeReply probe, String group) {
         Origin other = new Origin(probe.getRestored());
         return equals(other)
@@ -26,8 +28,8 @@ record Origin(String name) {
                                 .formatted(node, group, other, this));
     }
 
-    /// Why this node can't join a group that others have founded; empty if it can. Joining it would lose what was restored, unless the group began with
-    /// that.
+    /// Returns the reason why this node cannot join a group that others have founded; empty if it
+    /// can. Joining would lose the restored state, unless the group started from that same state.
     Optional<String> conflict(Map<String, ProbeReply> founded, String group, Path directory) {
         boolean fits =
                 !isRestored()
@@ -40,7 +42,8 @@ record Origin(String name) {
                                 .formatted(group, founded.keySet(), directory));
     }
 
-    /// Returns what the log adds while this node waits for others to found a group.
+    /// Returns the advice to append to the log message while this node waits for others to found a
+    /// group.
     String advice() {
         return isRestored()
                 ? ". A restored snapshot is waiting here: restore it on the other nodes too and start them, or, to serve it alone, start once with --force-new-cluster or name only this node in --initial-cluster (cluster.peers)"

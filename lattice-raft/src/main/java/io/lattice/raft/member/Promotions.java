@@ -15,12 +15,14 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes listeners voters once commits can wait for them without harm.
+/// Promotes listeners (non-voting members, like etcd's learners) to voters once they are caught up
+/// enough not to delay commits.
 ///
-/// A listener qualifies if it stores everything that the leader has now within half an election timeout,
-/// and then confirms that it would vote. Time is the measure because a number of entries or bytes says
-/// nothing without the speed of the link. Thread-safe. Each attempt runs on a virtual thread, and there
-/// is at most one for each listener.
+/// A listener qualifies if, within half an election timeout, it stores the whole log that the
+/// leader had when the attempt began, and then confirms that it may vote. The criterion is time,
+/// because a lag in entries or bytes means nothing without the speed of the link.
+///
+/// Thread-safe. Each attempt runs on a virtual thread, and there is at most one for each listener.
 final class Promotions {
     private static final Logger LOG = LoggerFactory.getLogger(Promotions.class);
 
@@ -45,8 +47,8 @@ final class Promotions {
         this.catchUpNanos = electionTimeoutMax.toNanos() / 2;
     }
 
-    /// Starts an attempt to promote a listener, unless one is in progress. The caller repeats this for as
-    /// long as the listener should be a voter.
+    /// Starts an attempt to promote a listener, unless one is in progress. The caller repeats this
+    /// for as long as the listener should be a voter.
     void attempt(String raftId) {
         if (attempts.add(raftId)) {
             Thread.ofVirtual().name("promotion").start(() -> run(raftId));
@@ -93,8 +95,9 @@ final class Promotions {
         return mayVote.completeOnTimeout(false, 2 * catchUpNanos, TimeUnit.NANOSECONDS).join();
     }
 
-    /// A node that has lost its disk is still a voter under its former identity. That one is removed
-    /// first, so that the group never needs more votes than before.
+    /// Promotes a listener. A node that has lost its disk is still a voter under its former
+    /// identity. That identity is removed first, so that the group never needs more votes than
+    /// before.
     private void promote(String raftId) {
         RaftConfiguration configuration = changes.changeable().orElse(null);
         if (configuration == null) {

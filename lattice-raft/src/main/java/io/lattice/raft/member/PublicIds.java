@@ -6,22 +6,23 @@ import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 
-/// Chooses the cluster id that the clients of a group see.
+/// Chooses the public id of a Raft group: the cluster id that its clients see.
 ///
-/// Clients such as Patroni trust that the term never goes back under one cluster id. Every log starts at
-/// the first term, so every log gets an id of its own: after a restore and after `--force-new-cluster`
-/// too. The id follows from the group and its founders' identities, which are random, so the founders need not agree on
-/// anything else. A node that joins copies it.
+/// Clients such as Patroni rely on the term never decreasing under one cluster id. Every log starts
+/// at the first term, so every log gets its own id, also after a restore and after
+/// `--force-new-cluster`. The id is derived from the group id and the random Raft identities of the
+/// founders (the initial voters), so the founders need not agree on anything else. A node that
+/// joins copies the id.
 final class PublicIds {
     /// Stands for the id that version 0.2.0 derives from the cluster's name.
     static final long BY_NAME = 0;
 
     private PublicIds() {}
 
-    /// Returns the id of a log that is founded now.
+    /// Returns the id of a log that is being founded.
     ///
-    /// @param others what the other founders have said of themselves. If one of them would show its
-    ///     clients the id by name, all do
+    /// @param others the probe responses of the other founders; if one of them would show its
+    ///     clients the id derived from the cluster's name, all founders use that id
     static long ofNewLog(UUID group, List<String> founders, Collection<ProbeReply> others) {
         if (others.stream().anyMatch(other -> other.getMembershipVersion() == 0)) {
             return BY_NAME;
@@ -31,8 +32,8 @@ final class PublicIds {
         return UUID.nameUUIDFromBytes(names).getMostSignificantBits();
     }
 
-    /// Returns whether two ids prove that their logs are different. A node that has run version 0.2.0 may
-    /// not know its log's id.
+    /// Returns whether two ids prove that their logs are different. A node that has run version
+    /// 0.2.0 may not know its log's id.
     static boolean differ(long one, long other) {
         return one != BY_NAME && other != BY_NAME && one != other;
     }

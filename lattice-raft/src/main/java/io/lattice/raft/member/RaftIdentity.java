@@ -11,15 +11,18 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.UUID;
 
-/// Who this node is to Raft, kept in the [IdentityFile] of the data directory and of the log's directory, with the [Founders] of its
-/// groups.
+/// Holds this node's persistent Raft identity and the [Founders] records of its groups. Both are
+/// stored in the [IdentityFile] of the data directory and of the log directory.
 ///
-/// A node votes under one [RaftId] in all its groups, made when its directories are first used. So a node that lost its disk
-/// can't come back under the identity that has already voted, with an empty log: it gets another one, and joins.
-/// One directory without the other's file, or with another's, means that a volume is missing or was swapped: the
-/// node refuses to start and touches nothing.
+/// A node votes under one [RaftId] in all its groups. The id is generated when its directories are
+/// first used. A node that has lost its disk therefore cannot return with an empty log under an
+/// identity that has already voted: it gets a different identity, and joins.
 ///
-/// Both directories are locked against a second process for as long as this object is open. Thread-safe.
+/// If only one directory has the file, or if the two files differ, a volume is missing or was
+/// swapped. The node then refuses to start and changes nothing.
+///
+/// Both directories are locked against a second process for as long as this object is open.
+/// Thread-safe.
 public final class RaftIdentity implements AutoCloseable {
     private static final String RAFT_ID = "raft_id";
     private static final String CLUSTER = "cluster_id";
@@ -34,10 +37,10 @@ public final class RaftIdentity implements AutoCloseable {
         this.founders = founders;
     }
 
-    /// Reads the identity, or makes one if both directories are empty or absent.
+    /// Reads the identity, or creates one if both directories are empty or absent.
     ///
-    /// @throws DirectoryException if the directories don't belong together, to this node or to this cluster, hold
-    ///     something else, or are in use
+    /// @throws DirectoryException if the directories do not belong together, belong to another node
+    ///     or cluster, contain foreign files, or are in use
     public static RaftIdentity open(NodeSettings settings) throws IOException {
         List<Path> directories = List.of(settings.dataDirectory(), settings.walDirectory());
         DirectoryLocks locks = DirectoryLocks.take(directories);
@@ -59,14 +62,15 @@ public final class RaftIdentity implements AutoCloseable {
         }
     }
 
-    /// The id of the node that a directory belongs to; empty if it belongs to none yet.
+    /// Returns the id of the node that owns a directory; empty if it has no owner yet.
     public static Optional<String> nodeOf(Path directory) throws IOException {
         return Optional.ofNullable(IdentityFile.read(directory))
                 .map(stored -> stored.getProperty(RAFT_ID))
                 .map(raftId -> RaftId.parse(raftId).node());
     }
 
-    /// Gives the node another identity, which is the only founder of some groups. Its directories are locked.
+    /// Gives the node a fresh identity, and records it as the sole founder of the given groups. The
+    /// caller must hold the directory locks.
     static void renew(NodeSettings settings, List<UUID> groups) throws IOException {
         String raftId = RaftId.random(settings.nodeId()).toString();
         IdentityFile file =
@@ -78,7 +82,8 @@ public final class RaftIdentity implements AutoCloseable {
         }
     }
 
-    /// What the file says in both directories, and now does if there was none.
+    /// Returns the identity file's content, which must match in both directories. Creates the file
+    /// if neither directory has it.
     private static Properties stored(IdentityFile file, NodeSettings settings) throws IOException {
         List<Properties> contents = file.read();
         Properties data = contents.get(0);
@@ -127,7 +132,7 @@ public final class RaftIdentity implements AutoCloseable {
         }
     }
 
-    /// As Raft knows this node: a [RaftId].
+    /// Returns the identity under which Raft knows this node, as the text form of a [RaftId].
     public String raftId() {
         return raftId;
     }

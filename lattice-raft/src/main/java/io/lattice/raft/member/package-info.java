@@ -1,5 +1,8 @@
-/// Who is in a group: how a node founds it, comes into it and leaves it, and under which identity. Waits for other nodes, so on threads
-/// that may block only: the group's opener, or a virtual one for each change.
+/// Manages Raft group membership: how a node founds (bootstraps), joins and leaves a group, and
+/// under which identity.
+///
+/// This code waits for other nodes, so it runs only on threads that may block: the thread that
+/// opens the group, or a virtual thread for each change.
 @NullMarked
 package io.lattice.raft.member;
 
