@@ -4,13 +4,14 @@ import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import java.util.function.Consumer;
 
-/// Hashes what this node stores, for members that compare it with theirs. Thread-safe.
+/// Hashes this node's stored data, so that other members can compare it with their own.
+/// Thread-safe.
 @FunctionalInterface
 public interface DataHasher {
-    /// What a node says that can't tell.
+    /// The response of a node that cannot provide the hash.
     HashReply UNKNOWN = HashReply.getDefaultInstance();
 
-    /// Hashes a part.
+    /// Hashes the part of the data that the request specifies.
     ///
     /// @param callback runs once, on any thread
     void hash(HashRequest request, Consumer<HashReply> callback);

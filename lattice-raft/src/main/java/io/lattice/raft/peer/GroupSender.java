@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
-/// Asks the members of one group.
+/// Sends peer requests to the members of one Raft group. It sets the group's id on each request and
+/// delegates to another [PeerSender].
 public record GroupSender(ByteString group, PeerSender sender) implements PeerSender {
     public GroupSender(RaftGroupId group, PeerSender sender) {
         this(group.toByteString(), sender);

@@ -4,10 +4,12 @@ import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
 import java.util.function.Consumer;
 
-/// Renews leases that another node asks for. Thread-safe.
+/// Renews leases on behalf of another node, which has forwarded the renewals to the leader.
+/// Thread-safe.
 @FunctionalInterface
 public interface LeaseRenewer {
-    /// What a node says that doesn't lead, or can't tell what became of a renewal.
+    /// The response of a node that is not the leader, or that does not know the outcome of a
+    /// renewal.
     RenewReply UNDECIDED = RenewReply.newBuilder().setResult(RenewReply.Result.UNDECIDED).build();
 
     /// Renews leases if this node leads.

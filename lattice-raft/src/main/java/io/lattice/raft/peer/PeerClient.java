@@ -22,30 +22,34 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One node's stream of requests to one other node. Connects when first used and again after it broke.
+/// Sends this node's requests to one other node over a bidirectional gRPC stream. It connects on
+/// first use, and reconnects after the stream breaks.
 ///
-/// Thread-safe. A callback runs once: with the reply, on the channel's event loop, or with null when the stream
-/// broke, in which case the request may or may not have reached the peer. Callbacks must not block.
+/// Thread-safe. Each callback runs once. It receives the response on the channel's event loop, or
+/// null if the stream broke. In that case the request may or may not have reached the peer.
+/// Callbacks must not block.
 final class PeerClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
 
-    /// A connection isn't given up sooner, however short the election timeouts are.
+    /// The minimum time without a response before a connection is abandoned, however short the
+    /// election timeouts are.
     private static final Duration SILENCE_MIN = Duration.ofMillis(1_500);
 
-    /// In election timeouts, for what counts as silence. By default it outlasts a network that is down for a second, and TCP's
-    /// pause until it tries again.
+    /// The time without a response before a connection is abandoned, in election timeouts. With the
+    /// defaults, it outlasts a one-second network outage plus TCP's retransmission delay.
     private static final int SILENCE_TIMEOUTS = 2;
 
     private static final long PING_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /// Requests that may be unanswered at once; beyond, further ones fail at once.
+    /// The maximum number of requests in flight. Further requests fail immediately.
     private static final int PENDING_MAX = 10_000;
 
     private final String peer;
     private final Supplier<ManagedChannel> connector;
 
-    /// Unanswered pings for this long mean that the connection is dead, although nobody closed it: a paused or cut
-    /// off peer. A new connection finds out sooner than TCP's retransmissions when the peer is back.
+    /// If pings get no response for this long, the connection counts as dead although it was not
+    /// closed: the peer is paused or partitioned. A fresh connection detects the peer's return
+    /// sooner than TCP's retransmissions do.
     private final long silenceNanosMax;
 
     private final LongSupplier clock;
@@ -59,9 +63,13 @@ final class PeerClient implements AutoCloseable {
     private long lastOpenedNanos;
     private boolean closed;
 
-    /// @param electionTimeoutMax as it suits the distance between the nodes
-    /// @param clock nanoseconds
-    /// @param failing runs whenever a stream breaks that has brought no reply; must not block
+    /// Creates a client that is not connected yet.
+    ///
+    /// @param electionTimeoutMax the maximum election timeout, which reflects the latency between
+    ///     the nodes
+    /// @param clock supplies the time in nanoseconds
+    /// @param failing runs whenever a stream breaks before it has delivered any response; must not
+    ///     block
     PeerClient(
             String peer,
             Supplier<ManagedChannel> connector,
@@ -77,7 +85,9 @@ final class PeerClient implements AutoCloseable {
         this.lastOpenedNanos = clock.getAsLong() - PING_INTERVAL_NANOS;
     }
 
-    /// @param request without an id
+    /// Sends a request, and passes the response or null to the callback.
+    ///
+    /// @param request the request without an id, which this method assigns
     void send(PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback) {
         boolean refused;
         boolean sent = false;
@@ -97,7 +107,8 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
-    /// Sends on the open stream or a new one; false if that broke at once. Caller holds the lock.
+    /// Sends a request on the open stream, opening one if necessary. Returns false if the stream
+    /// broke immediately. The caller holds the lock.
     private boolean enqueue(PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback) {
         long id = ++lastId;
         pending.put(id, callback);
@@ -109,9 +120,10 @@ final class PeerClient implements AutoCloseable {
         return true;
     }
 
-    /// Sends what isn't answered. Dropped if the connection is broken or has no room; a broken one is tried again now and then.
+    /// Sends a one-way message, which gets no response. The message is dropped if the connection is
+    /// broken or not writable. A broken connection is retried periodically.
     ///
-    /// @param request without an id
+    /// @param request the message without an id, which this method assigns
     void tell(PeerRequest.Builder request) {
         boolean broken;
         synchronized (this) {
@@ -130,7 +142,8 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
-    /// Called regularly: notices a dead connection, and makes gRPC retry a refused one sooner than it would.
+    /// Detects a dead connection, and makes gRPC retry a refused connection sooner than it
+    /// otherwise would. Called periodically.
     void tick() {
         boolean sent = true;
         boolean silent = false;
@@ -174,8 +187,8 @@ final class PeerClient implements AutoCloseable {
         connected.resetConnectBackoff();
         lastOpenedNanos = clock.getAsLong();
         Stream opened = new Stream();
-        // A stream ends with the context that it is opened in. This may be a client's call, and the
-        // stream is for all that follow.
+        // A stream is cancelled with the gRPC context in which it was opened. The current context
+        // may belong to a client's call, but the stream must also serve all later requests.
         Context caller = Context.ROOT.attach();
         try {
             opened.requests =
@@ -213,7 +226,8 @@ final class PeerClient implements AutoCloseable {
         failed.forEach(callback -> callback.accept(null));
     }
 
-    /// Forgets the stream and what is unanswered on it. Caller holds the lock.
+    /// Forgets the stream, and removes and returns the callbacks of its in-flight requests. The
+    /// caller holds the lock.
     private List<Consumer<@Nullable PeerReply>> takePending() {
         stream = null;
         List<Consumer<@Nullable PeerReply>> taken = new ArrayList<>(pending.values());
@@ -229,7 +243,8 @@ final class PeerClient implements AutoCloseable {
         disconnect();
     }
 
-    /// The replies of one stream. After the stream has been replaced, what it still says is dropped.
+    /// Receives the responses of one gRPC stream to the peer. Responses that arrive after the
+    /// stream has been replaced are dropped.
     private final class Stream implements StreamObserver<PeerReply> {
         // Set right after construction, before anybody else sees the stream.
         @SuppressWarnings("NullAway.Init")

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The connections to the other nodes, one each, made when first needed. Thread-safe.
+/// Manages this node's connections to the other nodes. There is one connection per node, opened on
+/// first use. Thread-safe.
 public final class PeerClients implements PeerSender, AutoCloseable {
     private static final int MESSAGE_BYTES_MAX = 64 << 20;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
@@ -26,13 +27,18 @@ public final class PeerClients implements PeerSender, AutoCloseable {
     private final Duration electionTimeoutMax;
     private final Map<String, Connection> connections = new ConcurrentHashMap<>();
 
-    /// A connection, and where it goes.
+    /// A connection to another node, with the address that it was opened for and whether it uses
+    /// TLS.
     private record Connection(String address, boolean secured, PeerClient client) {}
 
-    /// @param self this node's identity, for those who are asked
-    /// @param addressOf a node's Raft address "host:port" by its name, or null if it isn't a member
-    /// @param tls null for plain text
-    /// @param electionTimeoutMax as it suits the distance between the nodes: decides how long a silent one may just be slow
+    /// Creates the manager, without opening any connection.
+    ///
+    /// @param self this node's Raft identity, which is sent to the other nodes
+    /// @param addressOf maps a node's name to its Raft address "host:port", or to null if the node
+    ///     is not a member
+    /// @param tls the TLS settings; null for plain text
+    /// @param electionTimeoutMax the maximum election timeout, which reflects the latency between
+    ///     the nodes; it determines how long an unresponsive node counts as merely slow
     public PeerClients(
             String self,
             Function<String, @Nullable String> addressOf,
@@ -54,8 +60,8 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         this.starting = starting;
     }
 
-    /// Returns connections for a node that waits for others before it can start. The log then says every
-    /// few seconds why a node gives no response.
+    /// Returns connections for a node that must wait for others before it can start. These
+    /// connections log every few seconds why a node does not respond.
     public static PeerClients forStart(
             String self,
             Function<String, @Nullable String> addressOf,
@@ -75,9 +81,10 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         }
     }
 
-    /// Tells a node something that it doesn't answer. Dropped if there's no such member, or its connection is broken or has no room.
+    /// Sends a one-way message, which gets no response. The message is dropped if there is no such
+    /// member, or if its connection is broken or not writable.
     ///
-    /// @param request without an id
+    /// @param request the message without an id, which is assigned when it is sent
     public void tell(String nodeId, PeerRequest.Builder request) {
         PeerClient client = client(nodeId);
         if (client != null) {
@@ -127,7 +134,8 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         return builder.build();
     }
 
-    /// Called regularly: closes the connections to former members and to former peer URLs, and tends the others.
+    /// Closes the connections to former members and to former peer URLs, and checks that the others
+    /// are alive. Called periodically.
     public void tick() {
         connections.forEach((nodeId, connection) -> {
             if (connection.address().equals(addressOf.apply(nodeId))

@@ -11,13 +11,16 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
-/// Begins the connections of the Raft port as gRPC would, with an allocator that reports when memory runs out.
+/// Sets up incoming connections on the Raft port. It delegates to gRPC's own protocol negotiator,
+/// and installs a buffer allocator that reports when memory runs out.
 ///
 /// Runs on the event loops of the port.
 final class PeerConnections implements ProtocolNegotiator {
     private final ProtocolNegotiator grpc;
 
-    /// @param tls null for plain text
+    /// Creates the negotiator.
+    ///
+    /// @param tls the server's TLS context; null for plain text
     PeerConnections(@Nullable SslContext tls) {
         this.grpc =
                 tls == null

@@ -19,29 +19,31 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds out why a member's Raft address gives no response, by connecting to it. Blocks for a few seconds at
-/// most.
+/// Diagnoses why a member's Raft address does not respond, by connecting to it. Blocks for a few
+/// seconds at most.
 ///
-/// @param address "host:port"
-/// @param tls null if this node has no certificates
+/// @param address the member's Raft address, as "host:port"
+/// @param tls the TLS settings; null if this node has no certificates
 record PeerDiagnosis(String address, @Nullable PeerTls tls) {
     private static final Logger LOG = LoggerFactory.getLogger(PeerDiagnosis.class);
 
     private static final int TIMEOUT_MS = 1_000;
     private static final int HEAD_BYTES_MAX = 1_024;
 
-    /// An etcd answers this on its peer port. A Raft port of Lattice opens with a frame of HTTP/2.
+    /// The HTTP request that identifies the server. etcd responds to it on its peer port, whereas a
+    /// Lattice Raft port starts with an HTTP/2 frame.
     private static final byte[] REQUEST =
             "GET /members HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private static final char SETTINGS_FRAME = 4;
 
-    /// Why an address gives no response.
+    /// The diagnosed reason why a member's Raft address does not respond.
     ///
-    /// @param down whether nothing can be reached there. Otherwise the wrong thing answers
+    /// @param down true if the address is unreachable; false if the wrong kind of server responds
+    ///     there, or if TLS does not match
     record Reason(boolean down, String text) {}
 
-    /// What a port has turned out to be.
+    /// The kind of server that was detected on the probed port.
     private enum Speaker {
         RAFT_PORT,
         ETCD,
@@ -134,7 +136,7 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
         if (head.indexOf("X-Etcd-Cluster-Id") >= 0) {
             return Speaker.ETCD;
         }
-        // A server written in Go answers plain text on a TLS port with this status.
+        // A Go server responds with this status to plain text on a TLS port.
         return head.indexOf(" 400 ") >= 0 ? Speaker.UNKNOWN : Speaker.HTTP;
     }
 

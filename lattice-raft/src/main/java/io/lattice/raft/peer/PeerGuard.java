@@ -34,16 +34,21 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
-/// Stands before everything that the Raft port serves, and adds what Ratis leaves out.
+/// Intercepts every gRPC call on the Raft port, and adds the checks that Ratis lacks.
 ///
-/// - Ratis' client and administration services aren't served: this process uses them without the network, and from
-///   outside they would let any client of the CA write raw log entries or remove the group.
-/// - A caller's certificate must be one for servers, if it says at all what it is for: clients' certificates come
-///   from the same CA, unless the nodes call each other with certificates for clients.
-/// - A request that is addressed to another identity is refused. Ratis looks at the address only. A node that lost
-///   its disk has a new identity at the old address, and what it answered would count for the old one.
-/// - A request for a group that isn't open here, or not yet, is refused: Ratis doesn't answer a heartbeat then.
-/// - A vote, or an answer in a new term, leaves only when it is on disk ([StoredVotes]).
+/// - Ratis' client and administration services are refused. This process uses them without the
+///   network. From outside, they would let any client with a certificate from the CA write raw log
+///   entries or remove the group.
+/// - If a caller's certificate has an extended key usage, it must allow server authentication,
+///   because client certificates come from the same CA. This check is off if the nodes call each
+///   other with client certificates.
+/// - A request that is addressed to another Raft identity is refused. Ratis checks only the network
+///   address. A node that has lost its disk has a new identity at the old address, and its
+///   responses would count for the old identity.
+/// - A request for a group that is not open on this node, or not open yet, is refused. Ratis would
+///   not respond to a heartbeat for such a group.
+/// - A vote, or a response in a new term, is sent only after the term and vote are durable on disk
+///   ([StoredVotes]).
 final class PeerGuard implements ServerInterceptor {
     private static final Set<String> SERVED =
             Set.of(RaftServerProtocolServiceGrpc.SERVICE_NAME, PeerWire.SERVICE);
@@ -54,10 +59,10 @@ final class PeerGuard implements ServerInterceptor {
     private final Predicate<UUID> isOpen;
     private final StoredVotes votes;
 
-    /// Makes the guard of one node.
+    /// Creates the guard of one node.
     ///
-    /// @param serversOnly whether callers need a certificate for servers
-    /// @param isOpen whether this node has a group open
+    /// @param serversOnly whether callers need a server certificate
+    /// @param isOpen tests whether this node has a group open
     PeerGuard(String raftId, boolean serversOnly, Predicate<UUID> isOpen, StoredVotes votes) {
         this.self = RaftPeerId.valueOf(raftId).toByteString();
         this.serversOnly = serversOnly;

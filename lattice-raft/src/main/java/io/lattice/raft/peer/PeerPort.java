@@ -22,12 +22,13 @@ import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
-/// The Raft port as Ratis opens it, with our service beside Ratis' own, the guard before both, and TLS that follows its
-/// files.
+/// Customizes the gRPC server that Ratis opens on the Raft port. It adds Lattice's peer service
+/// next to Ratis' own, puts [PeerGuard] in front of both, and sets up TLS that picks up changed
+/// certificate files.
 ///
-/// @param moreBinds where it listens besides
-/// @param tls null for plain text
-/// @param groups who answers for a group, by its 16 bytes
+/// @param moreBinds additional addresses to listen on
+/// @param tls the server's TLS context; null for plain text
+/// @param groups maps a group's 16-byte id to the handler of its requests
 public record PeerPort(
         List<InetSocketAddress> moreBinds,
         @Nullable PeerServerTls tls,
@@ -36,15 +37,15 @@ public record PeerPort(
         implements GrpcServices.Customizer {
     private static final Aside ASIDE = new Aside();
 
-    /// For TLS and the beginning of HTTP/2.
+    /// The timeout for the TLS handshake and the start of HTTP/2.
     private static final int HANDSHAKE_SECONDS = 10;
 
-    /// The port of one node.
+    /// Creates the customizer of one node's Raft port.
     ///
-    /// @param moreBinds where it listens besides
-    /// @param tls null for plain text
-    /// @param isOpen whether this node has a group open
-    /// @param votes made durable before an answer leaves
+    /// @param moreBinds additional addresses to listen on
+    /// @param tls the TLS settings; null for plain text
+    /// @param isOpen tests whether this node has a group open
+    /// @param votes makes the term and vote durable before a response is sent
     public PeerPort(
             String raftId,
             List<InetSocketAddress> moreBinds,
@@ -83,8 +84,12 @@ public record PeerPort(
                 .addService(PeerServer.service(groups));
     }
 
-    /// The event loop serves what never waits for another answer: a hand-over costs more than most answers. A vote waits for a
-    /// sync and for the end of this node's own election, a part of a snapshot for the disk, and Ratis has a pool look for a read index.
+    /// Moves the Raft calls that may block off the event loop, onto virtual threads. A vote waits
+    /// for an fsync and for the end of this node's own election. A snapshot chunk waits for the
+    /// disk. For a read index, Ratis waits for a thread pool.
+    ///
+    /// All other calls run on the event loop, because a thread hand-off costs more than most of
+    /// them.
     private static final class Aside implements ServerCallExecutorSupplier {
         private static final Set<String> METHODS =
                 Set.of(

@@ -8,8 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/// Says for each Raft address whether a node with certificates dials it with TLS. A failed handshake never
-/// leads to plain text: only a peer URL with `http` does. Thread-safe.
+/// Decides for each Raft address whether a node that has certificates dials it with TLS or in plain
+/// text. A failed handshake never causes a fallback to plain text: only a peer URL with `http`
+/// selects it. Thread-safe.
 public final class PeerSchemes {
     private static final String HTTPS = "https://";
     private static final String SCHEME_END = "://";
@@ -31,7 +32,8 @@ public final class PeerSchemes {
 
     /// Returns schemes that follow the members' peer URLs.
     ///
-    /// @param ownPortUsesTls also says how an address without a known URL is dialled
+    /// @param ownPortUsesTls whether this node's Raft port uses TLS; also decides how an address
+    ///     without a known URL is dialled
     public static PeerSchemes byUrl(boolean ownPortUsesTls) {
         return new PeerSchemes(true, ownPortUsesTls);
     }
@@ -46,8 +48,9 @@ public final class PeerSchemes {
         return tlsByAddress.getOrDefault(address.toLowerCase(Locale.ROOT), ownPortUsesTls);
     }
 
-    /// Goes by these peer URLs from now on, unless they are outdated. They are if they say that this node
-    /// has no TLS although it does: version 0.2.0 let a cluster move to TLS without updating its URLs.
+    /// Adopts the schemes of these peer URLs, unless the URLs are outdated. They are outdated if
+    /// they say that this node has no TLS although it does: version 0.2.0 let a cluster move to TLS
+    /// without updating its URLs.
     ///
     /// @param own the URLs of this node, which are among `urls`
     public void learn(Collection<String> urls, Collection<String> own) {
@@ -69,7 +72,7 @@ public final class PeerSchemes {
         }
     }
 
-    /// Registers a listener that gets each address whose scheme changes. It must not block.
+    /// Registers a callback that receives each address whose scheme changes. It must not block.
     public void onChange(Consumer<String> listener) {
         listeners.add(listener);
     }

@@ -6,16 +6,17 @@ import io.lattice.proto.peer.ProbeRequest;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Asks other nodes. Thread-safe.
+/// Sends requests to other nodes of the cluster, and delivers their responses to callbacks.
+/// Thread-safe.
 public interface PeerSender {
     /// Sends a request.
     ///
-    /// @param request without an id
-    /// @param callback runs once, on any thread, with null if there's no such member or its connection broke; the
-    ///     request may have reached the peer nevertheless
+    /// @param request the request without an id, which is assigned when it is sent
+    /// @param callback runs once, on any thread; receives null if there is no such member or its
+    ///     connection broke, in which case the request may still have reached the peer
     void send(String nodeId, PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback);
 
-    /// Asks a node who it is and how far its log reaches. The callback is as in [#send].
+    /// Asks a node for its identity and the end of its log. The callback behaves as in [#send].
     default void probe(String nodeId, Consumer<@Nullable PeerReply> callback) {
         send(
                 nodeId,

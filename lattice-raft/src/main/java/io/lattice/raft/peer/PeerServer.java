@@ -31,53 +31,60 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Answers the other nodes' requests on the Raft port.
+/// Implements Lattice's own node-to-node gRPC service on the Raft port. It dispatches each request
+/// from another node to the [Handler] of the addressed Raft group.
 public final class PeerServer {
     private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
 
-    /// What a member of a group can be asked. Called on a gRPC thread; callbacks may run on any thread, once each.
+    /// Handles the requests that other nodes send to this node for one Raft group. The methods are
+    /// called on a gRPC thread. Each callback runs once, on any thread.
     public interface Handler {
-        /// The term of this node's division, 0 before it runs or if `raftId` isn't this node's identity.
+        /// Returns this node's current term in the group. Returns 0 before the group runs, or if
+        /// `raftId` is not this node's identity.
         long term(String raftId);
 
-        /// The leader says that an entry is committed. This node may still have to store it.
+        /// Handles the leader's notification that an entry is committed. This node may not have
+        /// stored the entry yet.
         void committed(Committed told);
 
-        /// Answers the index up to which a follower must have applied, or empty if this node can't prove that it
-        /// leads.
+        /// Responds with the read index, up to which a follower must have applied the log. Responds
+        /// with empty if this node cannot prove that it leads.
         ///
-        /// @param ageNanos the index may omit what was acknowledged within this time
+        /// @param ageNanos the index may omit writes that were acknowledged within this time
         void readIndex(long ageNanos, Consumer<OptionalLong> callback);
 
-        /// Puts a follower's proposal into the log.
+        /// Appends a follower's proposal to the log.
         void forward(ForwardRequest request, Consumer<ForwardReply> callback);
 
-        /// Whether this node has a log, and who founded it.
+        /// Returns whether this node has a log, and which nodes founded it.
         ProbeReply probe();
 
-        /// Makes a node with a new identity a member.
+        /// Handles the request of a node with a new identity to become a member.
         void join(JoinRequest request, Consumer<JoinReply> callback);
 
-        /// Whether this node leads and the asking one is no member any more.
+        /// Responds whether this node leads and the requesting node is no longer a member.
         void leave(LeaveRequest request, Consumer<LeaveReply> callback);
 
-        /// How much this node leads.
+        /// Returns this node's leadership load.
         LoadReply load();
 
         /// Renews leases if this node leads.
         void renew(RenewRequest request, Consumer<RenewReply> callback);
 
-        /// Hashes a part of what this node stores.
+        /// Hashes a part of this node's stored data.
         void hash(HashRequest request, Consumer<HashReply> callback);
 
-        /// Answers when all voters have the log on disk up to an index, with up to where they have it, or with 0 when that takes too
-        /// long.
+        /// Responds once all voters have the log on disk up to an index. The response is the index
+        /// that they have all reached, or 0 on timeout.
         void stored(long index, LongConsumer callback);
     }
 
     private PeerServer() {}
 
-    /// @param groups who answers for a group, by its 16 bytes; also for one that this node isn't in
+    /// Returns the definition of the gRPC service.
+    ///
+    /// @param groups maps a group's 16-byte id to its handler; must also return a handler for a
+    ///     group that this node is not in
     static ServerServiceDefinition service(Function<ByteString, Handler> groups) {
         return ServerServiceDefinition.builder(PeerWire.SERVICE)
                 .addMethod(
@@ -152,7 +159,7 @@ public final class PeerServer {
 
         private void send(PeerReply.Builder reply) {
             synchronized (replies) {
-                // After the end a reply would throw, perhaps on the thread that applies.
+                // Sending after the stream has ended would throw, possibly on the apply thread.
                 if (!completed && !replies.isCancelled()) {
                     replies.onNext(reply.build());
                 }

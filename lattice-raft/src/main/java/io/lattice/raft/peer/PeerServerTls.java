@@ -8,7 +8,9 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
-/// The TLS of the Raft port as gRPC wants it, one context for good: each new connection gets the one that is current.
+/// A server TLS context for the Raft port that supports certificate reloading. gRPC accepts only
+/// one context for the server's lifetime, so this one delegates each new connection to the current
+/// context.
 ///
 /// Thread-safe; runs on the event loops of the port.
 final class PeerServerTls extends SslContext {
@@ -39,7 +41,7 @@ final class PeerServerTls extends SslContext {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // only gRPC asks, and has no other way
+    @SuppressWarnings("deprecation") // only gRPC calls this, and it has no alternative
     public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
         return current.get().applicationProtocolNegotiator();
     }

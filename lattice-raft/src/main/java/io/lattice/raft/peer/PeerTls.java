@@ -6,15 +6,17 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Mutual TLS between the nodes. The certificates behind all components may change at any time.
+/// The settings for mutual TLS between the nodes. The certificates behind all components may be
+/// reloaded at any time.
 ///
-/// @param outgoing for connections to other nodes
-/// @param keyManager the one that `outgoing` uses
-/// @param trustManager the one that `outgoing` uses
-/// @param serversOnly whether a caller needs a certificate for servers, because those of clients may come
-///     from the same CA
-/// @param port for each connection that comes in; null if this node's own port is plain text
-/// @param schemes which other nodes are dialled with TLS
+/// @param outgoing the context for connections to other nodes
+/// @param keyManager the key manager that `outgoing` uses
+/// @param trustManager the trust manager that `outgoing` uses
+/// @param serversOnly whether a caller needs a server certificate, because client certificates may
+///     come from the same CA
+/// @param port supplies the context for each incoming connection; null if this node's own Raft port
+///     uses plain text
+/// @param schemes decides which other nodes are dialled with TLS
 public record PeerTls(
         SslContext outgoing,
         KeyManager keyManager,
@@ -22,7 +24,7 @@ public record PeerTls(
         boolean serversOnly,
         @Nullable Supplier<SslContext> port,
         PeerSchemes schemes) {
-    /// Returns the same certificates for dialling every address with TLS.
+    /// Returns a copy with the same certificates that dials every address with TLS.
     public PeerTls withAllPeers() {
         return new PeerTls(
                 outgoing, keyManager, trustManager, serversOnly, port, PeerSchemes.alwaysTls());

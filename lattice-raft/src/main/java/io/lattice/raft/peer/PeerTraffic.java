@@ -14,16 +14,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// Counts what goes between this process and the other nodes: on the connections that it opens by their address, on those that
-/// it takes by the identity that their requests name. A message costs two additions.
+/// Counts the network traffic between this process and one other node. Outgoing connections are
+/// counted by the other node's address. Incoming connections are counted by the Raft identity that
+/// their requests name. Counting a message costs two additions.
 ///
-/// Thread-safe. There is one for a process, as gRPC's channels are configured once for all.
+/// Thread-safe. The instances are shared by the whole process, because gRPC's channels are
+/// configured once for all their users.
 public final class PeerTraffic {
-    /// Names the sender of requests of our own channel.
+    /// The header that identifies the sender of requests to Lattice's own peer service.
     static final Metadata.Key<String> SENDER =
             Metadata.Key.of("lattice-peer", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// Further identities count as unknown.
+    /// The maximum number of sender identities that are tracked. Further identities count as
+    /// unknown.
     private static final int SENDERS_MAX = 1_000;
 
     private static final Map<String, PeerTraffic> TO = new ConcurrentHashMap<>();
@@ -36,14 +39,14 @@ public final class PeerTraffic {
 
     private PeerTraffic() {}
 
-    /// Of the connections that this process opens.
+    /// Returns the counters for outgoing connections to a node.
     ///
     /// @param address "host:port" of the other node's Raft port
     public static PeerTraffic to(String address) {
         return TO.computeIfAbsent(address, _ -> new PeerTraffic());
     }
 
-    /// Of the connections that the Raft port takes.
+    /// Returns the counters for incoming connections from a node.
     ///
     /// @param raftId the other node's identity, or [PeerLink#UNKNOWN]
     public static PeerTraffic from(String raftId) {
@@ -60,17 +63,17 @@ public final class PeerTraffic {
         return receivedBytes.sum();
     }
 
-    /// Streams that broke or could not be opened.
+    /// Returns the number of streams that broke or could not be opened.
     public long failures() {
         return failures.sum();
     }
 
-    /// How long the other node took to answer a request that waits for nothing.
+    /// Returns the round-trip times of requests to which the other node responds without waiting.
     public DurationHistogram roundTrips() {
         return roundTrips;
     }
 
-    /// Options with which a call's stream is counted.
+    /// Returns call options that make a call's stream count towards these counters.
     public CallOptions counted(CallOptions options) {
         return options.withStreamTracerFactory(
                 new ClientStreamTracer.Factory() {
@@ -101,7 +104,7 @@ public final class PeerTraffic {
         }
     }
 
-    /// Counts the streams of the Raft port, as a tracer of its server.
+    /// A gRPC server tracer that counts the bytes of one incoming stream on the Raft port.
     static final class Taken extends ServerStreamTracer {
         private static final Context.Key<Taken> KEY = Context.key("lattice-peer-traffic");
 
@@ -120,13 +123,15 @@ public final class PeerTraffic {
         private volatile PeerTraffic peer;
         private boolean named;
 
-        /// @param sender null if the requests will say who sends
+        /// Creates a tracer.
+        ///
+        /// @param sender the sender's counters; null if the requests will identify the sender
         private Taken(@Nullable PeerTraffic sender) {
             named = sender != null;
             peer = sender == null ? new PeerTraffic() : sender;
         }
 
-        /// That of the call which is being begun on this thread.
+        /// Returns the tracer of the call that is being started on this thread.
         static @Nullable Taken current() {
             return KEY.get();
         }
@@ -136,7 +141,7 @@ public final class PeerTraffic {
             return context.withValue(KEY, this);
         }
 
-        /// Notes who sends. Called for each request, one at a time.
+        /// Records the sender's identity. Called for each request, never concurrently.
         void isFrom(ByteString raftId) {
             if (!named) {
                 named = true;

@@ -5,7 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Logs why the connections to one address keep failing. Thread-safe. The diagnosis runs on a virtual thread.
+/// Logs why the connections to one peer address keep failing, at a limited rate. Thread-safe. The
+/// diagnosis runs on a virtual thread.
 final class PeerTroubles {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTroubles.class);
 
@@ -16,8 +17,10 @@ final class PeerTroubles {
     private final boolean starting;
     private final AtomicLong dueNanos = new AtomicLong(System.nanoTime() + STARTING_NANOS);
 
-    /// @param starting whether this node waits for the peer before it can start. A running node does not
-    ///     report a peer that is merely down, because the leader does that
+    /// Creates the reporter for one address.
+    ///
+    /// @param starting whether this node waits for the peer before it can start; a running node
+    ///     does not report a peer that is merely down, because the leader does that
     PeerTroubles(PeerDiagnosis diagnosis, boolean starting) {
         this.diagnosis = diagnosis;
         this.starting = starting;

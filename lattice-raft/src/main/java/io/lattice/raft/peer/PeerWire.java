@@ -6,11 +6,13 @@ import io.grpc.protobuf.ProtoUtils;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 
-/// The one method of the channel between the nodes, which shares Ratis' port, its server and its certificates.
+/// Defines the single gRPC method of Lattice's node-to-node service, a bidirectional stream of
+/// requests and responses. The service shares Ratis' port, server and certificates.
 public final class PeerWire {
     static final String SERVICE = "lattice.peer.v1.Peer";
 
-    /// A request nests as deep as a client's txn may; see CommandCodec.
+    /// The protobuf nesting limit. A request can nest as deeply as a client's txn; see
+    /// CommandCodec.
     private static final int RECURSION_LIMIT = 10_000;
 
     public static final MethodDescriptor<PeerRequest, PeerReply> EXCHANGE =

@@ -3,33 +3,36 @@ package io.lattice.raft.peer;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
-/// Who a node is to Raft, in all its groups: written `<node id>~<incarnation>`.
+/// The identity of a node in Raft, the same in all its groups. Its text form is
+/// `<node id>~<incarnation>`.
 ///
-/// @param node its node id
-/// @param incarnation random, made when the node's directories are first used: a node that lost its disk is another one
+/// @param node the node id
+/// @param incarnation a random value, generated when the node's directories are first used, so that
+///     a node that has lost its disk gets a different identity
 public record RaftId(String node, String incarnation) {
     private static final char SEPARATOR = '~';
     private static final int INCARNATION_BYTES = 4;
     private static final String ABSENT = "absent";
 
-    /// A new identity of a node.
+    /// Returns a fresh identity for a node, with a random incarnation.
     public static RaftId random(String node) {
         byte[] random = new byte[INCARNATION_BYTES];
         new SecureRandom().nextBytes(random);
         return new RaftId(node, HexFormat.of().formatHex(random));
     }
 
-    /// Holds the place of a node that wasn't there when its group was founded, until it joins. No node ever has it.
+    /// Returns the placeholder identity for a node that was unreachable when its group was founded.
+    /// It stands in for the node until that joins. No real node ever has this identity.
     public static RaftId absent(String node) {
         return new RaftId(node, ABSENT);
     }
 
-    /// Whether a text is what [#absent] gives.
+    /// Returns whether a text denotes a placeholder from [#absent].
     public static boolean isAbsent(String text) {
         return parse(text).incarnation().equals(ABSENT);
     }
 
-    /// Takes a plain node id for one without an incarnation.
+    /// Parses the text form. A plain node id results in an empty incarnation.
     public static RaftId parse(String text) {
         int separator = text.lastIndexOf(SEPARATOR);
         return separator < 0
@@ -37,7 +40,7 @@ public record RaftId(String node, String incarnation) {
                 : new RaftId(text.substring(0, separator), text.substring(separator + 1));
     }
 
-    /// As it is on the wire, on disk and in Ratis.
+    /// Returns the text form that is used on the wire, on disk and in Ratis.
     @Override
     public String toString() {
         return incarnation.isEmpty() ? node : node + SEPARATOR + incarnation;

@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes this node's term and vote in each group survive a power loss before another node hears of them. Ratis syncs the file that
-/// holds them and renames it into place, which a power loss could undo: the node would vote again in a term in which it has voted.
-/// Thread-safe.
+/// Makes this node's term and vote in each Raft group durable before another node learns of them.
+///
+/// Ratis fsyncs the file that holds them and renames it into place. A power loss could undo the
+/// rename, and the node could then vote twice in one term. This class therefore fsyncs the file's
+/// directory. Thread-safe.
 public final class StoredVotes {
     private static final Logger LOG = LoggerFactory.getLogger(StoredVotes.class);
     private static final String NAME = "raft-meta";
@@ -27,19 +29,22 @@ public final class StoredVotes {
     private final BiConsumer<String, Throwable> fatal;
     private final Map<UUID, Vote> groups = new ConcurrentHashMap<>();
 
-    /// @param logFolders where Ratis keeps term and vote of a group
-    /// @param fatal ends the process, if the disk refuses
+    /// Creates the instance for all groups of a node.
+    ///
+    /// @param logFolders maps a group to the directory in which Ratis stores its term and vote
+    /// @param fatal terminates the process after a disk error
     public StoredVotes(Function<UUID, Path> logFolders, BiConsumer<String, Throwable> fatal) {
         this.logFolders = logFolders;
         this.fatal = fatal;
     }
 
-    /// Syncs the folder if term or vote have changed since the last time.
+    /// Fsyncs the group's directory if the term or vote has changed since the last call.
     public void sync(UUID group) {
         groups.computeIfAbsent(group, id -> new Vote(logFolders.apply(id))).sync();
     }
 
-    /// Which file holds term and vote: each change is a new file.
+    /// Identifies one version of the file that holds the term and vote. Each change creates a new
+    /// file.
     private record Version(@Nullable Object fileKey, FileTime modified) {}
 
     private final class Vote {
@@ -62,7 +67,7 @@ public final class StoredVotes {
                     synced = now;
                 }
             } catch (NoSuchFileException e) {
-                // Nothing was promised yet, or the group was left.
+                // No term or vote has been stored yet, or this node has left the group.
                 LOG.trace("no term yet", e);
             } catch (IOException e) {
                 fatal.accept("a vote can't be made durable", e);
