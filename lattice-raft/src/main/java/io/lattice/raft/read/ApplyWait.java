@@ -7,18 +7,20 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
 
-/// Holds what must wait until this node has applied the log up to some index; at most [#WAITING_MAX], further ones are
-/// refused. Thread-safe.
+/// Holds callbacks until this node has applied the Raft log up to a given index. At most
+/// [#WAITING_MAX] callbacks can wait, and further ones are refused. Thread-safe.
 public final class ApplyWait {
-    /// As many as may wait for the read index at once. More than that pile up only where applying is stuck.
+    /// The maximum number of waiters, equal to the number of reads that may wait for a read index.
+    /// More accumulate only if applying is stuck.
     static final int WAITING_MAX = 100_000;
 
     private final PriorityQueue<Waiter> waiters =
             new PriorityQueue<>(Comparator.comparingLong(Waiter::index));
     private volatile long applied = -1;
 
-    /// Runs `ready` at once on this thread if `index` has been applied, else on the thread that applies it, where
-    /// it must not block. Otherwise `failed` is told: at once if too many wait, or at `deadlineNanos`.
+    /// Runs `ready` once `index` is applied. If it is already applied, `ready` runs immediately on
+    /// this thread. Otherwise it runs on the apply thread, where it must not block. Calls `failed`
+    /// instead if too many callbacks are waiting (immediately), or when `deadlineNanos` passes.
     public void await(
             long index, long deadlineNanos, Runnable ready, Consumer<ProposalFailure> failed) {
         boolean refused = false;
@@ -57,7 +59,7 @@ public final class ApplyWait {
         }
     }
 
-    /// Fails what has waited too long, and returns whether something still waits.
+    /// Fails the waiters whose deadline has passed, and returns whether any waiter remains.
     public boolean expire(long nowNanos) {
         boolean waiting;
         List<Waiter> late = new ArrayList<>();

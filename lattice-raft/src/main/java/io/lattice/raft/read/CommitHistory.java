@@ -4,9 +4,11 @@ import io.lattice.raft.read.WaitingRead.Committed;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// A leader's most recent readings of its commit index, so that it can tell what was committed a moment
-/// ago. A reading covers every write that was acknowledged before its time. Missing or forgotten readings
-/// therefore make the result larger, and never wrong. Thread-safe.
+/// Keeps a leader's most recent timestamped readings of its commit index, so that the leader can
+/// determine what was committed a moment ago.
+///
+/// A reading covers every write that was acknowledged before its timestamp. Missing or evicted
+/// readings therefore make the resulting index larger, but never incorrect. Thread-safe.
 final class CommitHistory {
     private static final int READINGS_MAX = 64;
 

@@ -21,45 +21,57 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes reads linearizable: finds the log index that a read has to see, and proves that it was the newest one at
-/// some instant after the read arrived. Ratis' own linearizable read isn't used, since it can answer without asking
-/// anybody.
+/// Makes reads linearizable with Raft's read index protocol. It finds the log index that a read
+/// must see, and proves that this was the latest commit index at some instant after the read
+/// arrived. Ratis' own linearizable read is not used, because it can respond without contacting any
+/// other node.
 ///
-/// A round takes all reads that wait; those that arrive later wait for the next round, which begins when this one has
-/// ended and [BatchPacer] says that it is worth its cost, or beside it if it is slow. On the leader a round
+/// Reads are batched into rounds. A round takes all waiting reads, and later reads wait for the
+/// next round. The next round starts when the current one has ended and [BatchPacer] considers it
+/// worth its cost. If the current round is slow, the next one starts concurrently. On the leader, a
+/// round does the following:
 ///
-///  1. notes its term t, checks that it is the leader and ready, and that its term is still t;
-///  2. notes its commit index c;
-///  3. asks other voters for their terms, and waits until a majority, itself included, has answered t. It asks no more
-///     than it needs, those that answered the last round first, and the rest only if these don't answer soon.
+/// 1. It records the term t, checks that this node is the leader and ready, and checks that the
+///    term is still t.
+/// 2. It records the commit index c.
+/// 3. It asks other voters for their terms, and waits until a majority, including this node, has
+///    responded with t. It first asks only as many voters as it needs, preferring those that
+///    responded in the last round. It asks the rest only if these do not respond soon.
 ///
-/// A leader of a later term that was elected before the round began has a majority at its term, which intersects
-/// with the one that answered t, and a node raises its stored term before it votes: so there is none, and c covers
-/// every write acknowledged before the round. Lower terms don't count, since a node's term reads 0 while it starts.
-/// On a follower a round asks the leader for such an index. Either way the reads run once it is applied here.
+/// This is safe for the following reason. A leader of a later term that was elected before the
+/// round began would have a majority at its term, because a node raises its stored term before it
+/// votes. That majority would overlap with the one that responded with t. So no such leader exists,
+/// and c covers every write acknowledged before the round. Responses with lower terms do not count,
+/// because a node reports term 0 while it starts.
 ///
-/// None of this depends on how long an answer takes, so a round has no time limit: however far apart the nodes are, an answer
-/// serves the reads that were in the round that asked, and no later ones. A round is given up only when its term is over, or the
-/// leader that it asked.
+/// On a follower, a round asks the leader for such an index. In both cases, the reads run once that
+/// index is applied on this node.
 ///
-/// Thread-safe. Callbacks run on the thread that completes the round (a channel's event loop, or the one that
-/// applies) and must not block.
+/// Safety does not depend on response times, so a round has no timeout of its own. Whatever the
+/// latency, a response serves only the reads of the round that requested it, and no later ones. A
+/// round that still has waiting reads is abandoned only when its term has ended, or when the leader
+/// that it asked is unknown, has been replaced or has declined.
+///
+/// Thread-safe. Callbacks run on the thread that completes the round (a channel's event loop or the
+/// apply thread) and must not block.
 public final class ReadIndex {
     private static final Logger LOG = LoggerFactory.getLogger(ReadIndex.class);
 
-    /// Reads that arrive during a round wait for its end, but only so long: then the next one begins beside it. The wait doubles
-    /// with each round that is under way. Whoever was asked and didn't confirm is asked again after as long.
+    /// How long reads that arrive during a round wait for it to end, before the next round starts
+    /// concurrently. The wait doubles with each round in flight. This is also the retry interval
+    /// for voters that did not confirm the term.
     static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int DOUBLINGS_MAX = 5;
 
-    /// After this, voters that a round didn't need at first are asked as well.
+    /// The delay after which a round also asks the voters that it did not need at first.
     static final long HEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /// Rounds that may be under way when one begins only because it must not wait.
+    /// A round for an urgent read starts immediately only if fewer than this many rounds are in
+    /// flight.
     private static final int BESIDE_MAX = 4;
 
-    /// Reads that may wait at once.
+    /// The maximum number of reads that may wait for the next round.
     private static final int WAITING_MAX = 100_000;
 
     private final LeadershipView raft;
@@ -69,7 +81,7 @@ public final class ReadIndex {
     private final CommitHistory history = new CommitHistory();
     private final StartCorrection correction;
 
-    /// The voter that answered last, to be asked first.
+    /// The voter that most recently completed a quorum. It is asked first.
     private volatile String quickest = "";
 
     // All guarded by this.
@@ -87,8 +99,8 @@ public final class ReadIndex {
         this.correction = new StartCorrection(raft, peers, pauses);
     }
 
-    /// Runs `ready` when everything that was acknowledged before this call is visible here, or `failed` if that
-    /// can't be shown by `deadlineNanos` (of System.nanoTime).
+    /// Runs `ready` when every write that was acknowledged before this call is visible on this
+    /// node. Calls `failed` if that cannot be proven by `deadlineNanos`, a System.nanoTime value.
     public void await(long deadlineNanos, Runnable ready, Consumer<ProposalFailure> failed) {
         join(
                 new WaitingRead(
@@ -100,12 +112,16 @@ public final class ReadIndex {
                 false);
     }
 
-    /// As [#await], for what begins with this call and is to miss nothing that comes after it: tells an index that covers what was
-    /// acknowledged before, and as little else as can be. A leader takes its commit index at once; a follower asks for one without
-    /// waiting for the end of another round, unless several are under way, and then corrects it ([StartCorrection]).
+    /// Waits like [#await], for an operation such as a watch that starts with this call and must
+    /// miss no later write. It provides an index that covers the writes acknowledged before, and as
+    /// few later writes as possible.
+    ///
+    /// A leader takes its commit index immediately. A follower requests an index without waiting
+    /// for another round to end, unless several rounds are in flight, and then corrects it
+    /// ([StartCorrection]).
     ///
     /// @param arrivalNanos a time by which the client's request had arrived
-    /// @param ready is given the index once it is applied here
+    /// @param ready receives the index once it is applied on this node
     public void awaitMoment(
             long arrivalNanos,
             long deadlineNanos,
@@ -133,8 +149,9 @@ public final class ReadIndex {
         }
     }
 
-    /// What this node knows to be committed as the leader; null if it isn't. Counts if a round that begins later confirms the term:
-    /// nobody else has acknowledged anything until then.
+    /// Returns this node's term and commit index if it leads, or null otherwise. The value becomes
+    /// valid when a round that starts later confirms the term, because no other leader can have
+    /// acknowledged anything until then.
     private WaitingRead.@Nullable Committed committed() {
         long term = raft.term();
         return raft.isReadyLeader() && raft.term() == term
@@ -142,21 +159,23 @@ public final class ReadIndex {
                 : null;
     }
 
-    /// As [#committed()], for a moment ago.
+    /// Returns the value of [#committed()] as of a recent time.
     private WaitingRead.@Nullable Committed committedAt(long nanos) {
         WaitingRead.Committed now = committed();
         WaitingRead.Committed earlier = now == null ? null : history.firstSince(nanos);
         return earlier == null ? now : earlier;
     }
 
-    /// For a follower that asks: an index by this node's own leadership, or empty.
+    /// Confirms this node's own leadership, for example for a follower's read. The callback
+    /// receives the read index, or empty if leadership was not confirmed.
     public void confirmLeadership(long deadlineNanos, Consumer<OptionalLong> callback) {
         confirmLeadership(0, deadlineNanos, callback);
     }
 
-    /// As [#confirmLeadership(long, Consumer)], for an index that may omit the most recent writes.
+    /// Confirms leadership like [#confirmLeadership(long, Consumer)], with an index that may omit
+    /// the most recent writes.
     ///
-    /// @param ageNanos the index covers the writes that were acknowledged this long ago
+    /// @param ageNanos the index covers the writes that were acknowledged at least this long ago
     public void confirmLeadership(
             long ageNanos, long deadlineNanos, Consumer<OptionalLong> callback) {
 
@@ -170,7 +189,9 @@ public final class ReadIndex {
                 false);
     }
 
-    /// @param hurried whether a round should begin now, even beside others
+    /// Queues a read, and starts a round if one is due.
+    ///
+    /// @param hurried whether a round should start immediately, even if others are in flight
     private void join(WaitingRead waiter, boolean hurried) {
         ProposalFailure refused = null;
         ReadRound round = null;
@@ -195,7 +216,8 @@ public final class ReadIndex {
         }
     }
 
-    /// Begins a round for what waits, unless more should come first. None is under way. Caller holds the lock.
+    /// Creates a round for the waiting reads, unless it is better to wait for more reads. No round
+    /// may be in flight. The caller holds the lock.
     private @Nullable ReadRound nextRound() {
         if (waiting.isEmpty() || stopped) {
             return null;
@@ -211,7 +233,7 @@ public final class ReadIndex {
         return null;
     }
 
-    /// Takes what waits into a round of its own. Caller holds the lock.
+    /// Moves the waiting reads into a fresh round. The caller holds the lock.
     private ReadRound takeRound() {
         pacer.began(waiting.size());
         ReadRound round = new ReadRound(waiting, pauses.nanos());
@@ -246,7 +268,7 @@ public final class ReadIndex {
         }
         String leader = raft.leader();
         if (leader == null || leader.equals(raft.raftId())) {
-            // Nobody to ask: tick() begins another round.
+            // There is no leader to ask. tick() will start another round.
             return;
         }
         round.leader = leader;
@@ -291,7 +313,7 @@ public final class ReadIndex {
             return;
         }
         if (reply == null || reply.getTerm().getTerm() != round.term) {
-            // A higher term will soon be this node's too, and the round over.
+            // If the voter has a higher term, this node will soon adopt it, which ends the round.
             round.refuse(voter);
             ask(round, round.rest());
         } else if (round.confirm(voter)) {
@@ -318,7 +340,7 @@ public final class ReadIndex {
         }
         try {
             if (next != null) {
-                // First, so that it is under way while these are served.
+                // Start the next round first, so that it is in flight while these reads are served.
                 begin(next);
             }
         } finally {
@@ -328,16 +350,17 @@ public final class ReadIndex {
         }
     }
 
-    /// Its answers count no more. Caller holds the lock.
+    /// Ends a round, so that further responses to it are ignored. The caller holds the lock.
     private void end(ReadRound round) {
         round.done = true;
         underWay.remove(round);
     }
 
-    /// Called every few milliseconds while it says so, else now and then: asks further voters, begins rounds that slow ones would
-    /// hold up, and fails reads whose time is up.
+    /// Asks further voters, starts rounds that slow rounds would delay, and fails reads whose
+    /// deadline has passed. Called every few milliseconds while it returns true, and less often
+    /// otherwise.
     ///
-    /// @return whether a round is under way
+    /// @return whether a round is in flight
     public boolean tick(long nowNanos) {
         List<WaitingRead> late = new ArrayList<>();
         List<ReadRound> slow;
@@ -363,7 +386,8 @@ public final class ReadIndex {
         return true;
     }
 
-    /// Whether what waits shouldn't wait for the rounds under way. Caller holds the lock.
+    /// Returns whether the waiting reads should stop waiting for the rounds in flight. The caller
+    /// holds the lock.
     private boolean isNextDue(long nowNanos) {
         ReadRound latest = underWay.peekLast();
         return latest == null
@@ -371,8 +395,8 @@ public final class ReadIndex {
                         >= PATIENCE_NANOS << Math.min(underWay.size() - 1, DOUBLINGS_MAX);
     }
 
-    /// Ends rounds that can't succeed any more, whose reads then wait for the next one, and takes out reads whose time is up. Caller
-    /// holds the lock.
+    /// Ends the rounds that can no longer succeed, and queues their reads for the next round. Moves
+    /// reads whose deadline has passed into `late`. The caller holds the lock.
     private void giveUp(long nowNanos, List<WaitingRead> late) {
         List<ReadRound> slow =
                 underWay.stream()
@@ -395,7 +419,8 @@ public final class ReadIndex {
         waiting = again;
     }
 
-    /// Whether its term is over, or there is another leader than the one that was asked, or none was, or it has declined.
+    /// Returns whether a round can no longer succeed: its term has ended, the leader has changed,
+    /// no leader was asked, or the leader has declined.
     private boolean isOver(ReadRound round) {
         long term = round.term;
         if (term != 0) {

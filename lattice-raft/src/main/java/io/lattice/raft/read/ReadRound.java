@@ -9,18 +9,20 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// One attempt to confirm leadership for the reads in it. A reply reaches the round that it was asked for and
-/// no other, so an old reply never confirms a newer round.
+/// One round of the read index protocol: an attempt to confirm leadership for a batch of reads. A
+/// response is delivered only to the round that requested it, so an old response never confirms a
+/// later round.
 final class ReadRound {
-    List<WaitingRead> waiters; // guarded by the fence's lock until done
+    List<WaitingRead> waiters; // guarded by ReadIndex's lock until done
     final long beganNanos;
     final Set<String> confirmed = new HashSet<>();
     volatile boolean done;
 
-    /// Whom a follower has asked, and who hasn't declined.
+    /// The leader that this follower has asked; null if it has asked none, or if the leader has
+    /// declined.
     volatile @Nullable String leader;
 
-    /// In which this node leads; 0 on a follower.
+    /// The term in which this node leads; 0 on a follower.
     volatile long term;
 
     // Written before the term.
@@ -38,7 +40,7 @@ final class ReadRound {
         this.dueNanos = beganNanos + ReadIndex.HEDGE_NANOS;
     }
 
-    /// True for the confirmation that completes a majority, once.
+    /// Records a voter's confirmation. Returns true only for the one that completes a majority.
     synchronized boolean confirm(String voter) {
         Voters asked = voters;
         if (asked == null || asked.isMajority(confirmed)) {
@@ -48,8 +50,8 @@ final class ReadRound {
         return asked.isMajority(confirmed);
     }
 
-    /// Voters that make a majority together with the asking one, the quickest among them; the others are the
-    /// [#rest()].
+    /// Returns just enough voters to form a majority with this node, starting with the quickest.
+    /// The other voters become the [#rest()].
     synchronized List<String> enoughOf(String self, String quickest) {
         Voters asked = voters;
         if (asked == null) {
@@ -71,14 +73,15 @@ final class ReadRound {
         return first;
     }
 
-    /// The voters that weren't asked yet, once.
+    /// Returns the voters that have not been asked yet. Each voter is returned only once.
     synchronized List<String> rest() {
         List<String> rest = unasked;
         unasked = List.of();
         return rest;
     }
 
-    /// A voter didn't confirm the term: it has another one, or couldn't be asked.
+    /// Records that a voter did not confirm the term, because it has another term or was
+    /// unreachable.
     synchronized void refuse(String voter) {
         if (refused.isEmpty()) {
             refused = new ArrayList<>();
@@ -86,7 +89,8 @@ final class ReadRound {
         refused.add(voter);
     }
 
-    /// The voters to be asked by now: those that weren't yet, and again those that didn't confirm.
+    /// Returns the voters that are due to be asked: those not asked yet, and those that did not
+    /// confirm.
     synchronized List<String> due(long nowNanos) {
         if (nowNanos - dueNanos < 0) {
             return List.of();

@@ -9,19 +9,23 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
-/// Moves the start of a follower's new watch back to the moment when the client asked for it.
+/// Moves the start index of a watch created on a follower back to the moment when the client
+/// requested the watch.
 ///
-/// The follower's read index is the leader's commit index when the request for it arrived. If that request
-/// was delayed, the index includes writes that the client sent after its watch, and the watch would miss
-/// them. So the follower asks again and says how long ago the watch arrived, and the leader replies from
-/// its [CommitHistory]. The time that the second request travels only makes the result larger.
+/// The follower's read index is the leader's commit index at the time when the read index request
+/// reached the leader. If that request was delayed, the index includes writes that the client sent
+/// after its watch, and the watch would miss them. The follower therefore sends a second request
+/// that says how long ago the watch arrived, and the leader responds from its [CommitHistory]. The
+/// latency of the second request only makes the resulting index larger.
 ///
 /// Thread-safe.
 final class StartCorrection {
-    /// Beyond this, watches keep their read index, so that a burst of them costs no more requests.
+    /// The maximum number of corrections in flight. Further watches keep their read index, so that
+    /// a burst of watches causes no additional requests.
     private static final int IN_FLIGHT_MAX = 4;
 
-    /// The leader's history reaches back only a few entries, and two clocks agree only over a short time.
+    /// The maximum age of a watch that is corrected. The leader's history reaches back only a few
+    /// entries, and two clocks agree only over a short time.
     private static final long AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final LeadershipView raft;

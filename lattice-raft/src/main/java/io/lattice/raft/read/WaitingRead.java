@@ -5,21 +5,26 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// A read that waits for an index that it may be served at.
+/// A linearizable read that is waiting for its read index, the log index at which it may be served.
 ///
-/// @param leaderOnly whether only this node's own leadership counts
-/// @param onArrival what this node knew to be committed when the read came, if that counts
-/// @param confirmed is given the index
+/// @param leaderOnly whether only this node's own leadership may confirm the read, so that it is
+///     never forwarded to another leader
+/// @param onArrival this leader's commit index when the read arrived, which is used if its term is
+///     confirmed; null to use the index of the confirming round
+/// @param confirmed receives the read index
 record WaitingRead(
         long deadlineNanos,
         boolean leaderOnly,
         @Nullable Committed onArrival,
         LongConsumer confirmed,
         Consumer<ProposalFailure> failed) {
-    /// A commit index of a leader, and its term.
+    /// A leader's commit index, together with the term in which it was read.
     record Committed(long term, long index) {}
 
-    /// @param term that the round has confirmed, 0 if it has asked another leader
+    /// Passes the read index to the callback.
+    ///
+    /// @param term the term that the round has confirmed; 0 if the round asked another node as the
+    ///     leader
     void confirm(long term, long index) {
         confirmed.accept(onArrival != null && onArrival.term == term ? onArrival.index : index);
     }

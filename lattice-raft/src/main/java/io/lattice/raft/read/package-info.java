@@ -1,4 +1,5 @@
-/// How reads are made linearizable: for many at once, by one proof of leadership. Knows no Ratis.
+/// Makes reads linearizable with Raft's read index protocol. One confirmation of leadership serves
+/// a whole batch of reads. This package does not depend on Ratis.
 @NullMarked
 package io.lattice.raft.read;
 
