@@ -19,18 +19,24 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Holds back what callers are told of their writes until all voters have them on disk, where [Durability#SYNC] is wanted. The writes are
-/// committed and in force by then; if a voter is away their callers learn, when their time is up, that it lacks them. What the
-/// cluster does for itself is never held back, so leases and changes of members go on.
+/// Delays the responses to writes until all voters have the writes on disk, if the group uses
+/// [Durability#SYNC].
 ///
-/// The leader knows what each voter has. Another node asks it, once at a time, for the first index that somebody waits for.
+/// The writes are already committed and applied while their responses are held. If a voter is down,
+/// the callers receive an error at their deadline, which says that not all voters have the write.
+/// The cluster's internal commands are never delayed, so lease upkeep and membership changes
+/// continue.
 ///
-/// Thread-safe. Callers are told on the applying thread, on the ticker, or on `completions`.
+/// The leader knows how much of the log each voter has stored. A follower asks the leader about the
+/// lowest index that a caller waits for, with one request in flight at a time.
+///
+/// Thread-safe. Callbacks run on the apply thread, on the timer thread, or on the `completions`
+/// executor.
 public final class AllVotersAck {
-    /// What is told when time is up.
+    /// The value that a callback receives instead of an index when its deadline has passed.
     private static final long LATE = -1;
 
-    /// Of answers that are held back, and may have former values.
+    /// The limit on the total size of held responses, which may contain previous values of keys.
     private static final long BYTES_MAX = 64 << 20;
 
     private final LeadershipView raft;
@@ -43,26 +49,31 @@ public final class AllVotersAck {
     private final PriorityQueue<Held> held =
             new PriorityQueue<>(Comparator.comparingLong(Held::index)); // guarded by this
 
-    /// The leader that has a question of this node.
+    /// The leader to which this node has a request in flight.
     private @Nullable String asked; // guarded by this
 
     private boolean stopped; // guarded by this
 
-    /// Answers that are held back.
+    /// The number of held responses.
     private volatile int waiting;
 
-    /// What they take.
+    /// The total size of the held responses.
     private final AtomicLong bytes = new AtomicLong();
 
-    /// Whether somebody is about to look.
+    /// Whether a poll is already scheduled.
     private final AtomicBoolean polling = new AtomicBoolean();
 
-    /// @param told of the index that all voters have, or of [#LATE]
+    /// A response that is held until all voters have stored a log index.
+    ///
+    /// @param told receives the index that all voters have stored, or [#LATE]
     private record Held(long index, long deadlineNanos, LongConsumer told) {}
 
-    /// @param wanted what the group has; asked for each proposal
-    /// @param storedByAll index up to which all voters have the log on disk, as the leader knows
-    /// @param heldMax answers that may be held back; beyond that writes are refused
+    /// Creates the instance for one group.
+    ///
+    /// @param wanted supplies the group's durability mode; called for each proposal
+    /// @param storedByAll supplies the index up to which all voters have the log on disk, as known
+    ///     to the leader
+    /// @param heldMax the maximum number of held responses; further writes are refused
     public AllVotersAck(
             LeadershipView raft,
             PeerSender peers,
@@ -78,7 +89,7 @@ public final class AllVotersAck {
         this.completions = completions;
     }
 
-    /// Whether callers are told before their writes are on disk.
+    /// Returns whether writes may be acknowledged before they are on disk.
     boolean areEarly() {
         return wanted.get() == Durability.ASYNC;
     }
@@ -87,7 +98,7 @@ public final class AllVotersAck {
         return waiting >= heldMax || bytes.get() >= BYTES_MAX;
     }
 
-    /// Tells a proposal's callers what became of their commands, at once or later.
+    /// Delivers the outcomes of a proposal's commands to their callers, immediately or later.
     void answer(long index, PendingProposal proposal, List<Outcome> outcomes) {
         if (wanted.get() != Durability.SYNC) {
             proposal.complete(outcomes);
@@ -105,7 +116,7 @@ public final class AllVotersAck {
         poll();
     }
 
-    /// Doesn't keep the command, whose value may be large.
+    /// Holds one response. The command is not retained, because its value may be large.
     private void hold(
             long index, long deadlineNanos, Proposer.Completion completion, Outcome outcome) {
         long size =
@@ -142,7 +153,8 @@ public final class AllVotersAck {
         };
     }
 
-    /// Tells another node when all voters have the log up to an index, or 0 when time is up.
+    /// Waits on behalf of another node until all voters have stored the log up to an index. The
+    /// callback receives the index that they have all stored, or 0 when the deadline passes.
     public void await(long index, long deadlineNanos, LongConsumer told) {
         hold(new Held(index, deadlineNanos, stored -> told.accept(Math.max(stored, 0))));
         poll();
@@ -159,7 +171,8 @@ public final class AllVotersAck {
         answer.told().accept(LATE);
     }
 
-    /// A voter may have stored more. On a thread that may hold Ratis' locks.
+    /// Signals that a voter may have stored more of the log. The calling thread may hold Ratis'
+    /// locks.
     public void stored() {
         if (waiting > 0 && polling.compareAndSet(false, true)) {
             completions.execute(() -> {
@@ -169,7 +182,7 @@ public final class AllVotersAck {
         }
     }
 
-    /// Looks whether answers can be given now.
+    /// Checks whether held responses can be released.
     void poll() {
         if (waiting == 0) {
             return;
@@ -227,9 +240,9 @@ public final class AllVotersAck {
         released.forEach(answer -> answer.told().accept(stored));
     }
 
-    /// Ends what has waited too long, and looks again.
+    /// Fails the held responses whose deadline has passed, and polls again.
     ///
-    /// @return whether anything waits
+    /// @return whether any response is still held
     boolean tick(long nowNanos) {
         if (waiting == 0) {
             return false;
@@ -248,7 +261,7 @@ public final class AllVotersAck {
         late.forEach(answer -> answer.told().accept(LATE));
     }
 
-    /// Ends all that waits, and holds nothing back any more.
+    /// Fails all held responses. Any response that would be held later fails immediately.
     void stop() {
         synchronized (this) {
             stopped = true;

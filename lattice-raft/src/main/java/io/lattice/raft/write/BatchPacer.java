@@ -2,37 +2,44 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// Decides when a batch of what waits is worth the fixed cost of sending one.
+/// Decides how long a batch of waiting requests should wait for more, so that it is worth the fixed
+/// cost of sending a batch.
 ///
-/// The first of a hundred clients that were just answered is back at once, the last a little later. A batch sent for the
-/// first alone makes the other ninety-nine wait for its whole way and costs as much CPU as one for all. So a batch waits
-/// until about as many are there as in the largest of late, but never longer than serving that many takes anyway: a lone
-/// client never waits, and the wait ends after 8 ms whatever happens. Groups of clients that take turns in separate
-/// batches would never meet by that alone, so now and then a batch waits although it has the size.
+/// It is designed for closed-loop clients, which send their next request when they receive a
+/// response. Of a hundred such clients, the first returns immediately and the last a little later.
+/// A batch sent for the first client alone makes the other ninety-nine wait for its whole round
+/// trip, and costs as much CPU as a batch for all.
 ///
-/// Not thread-safe: the owner guards it.
+/// A batch therefore waits until it is about as large as the largest recent batch, but never longer
+/// than serving that many requests takes anyway. A single client never waits, and no wait exceeds 8
+/// ms. This rule alone would never merge groups of clients that alternate in separate batches, so a
+/// batch occasionally waits even though it has reached the target size.
+///
+/// Not thread-safe: the owner must synchronize access.
 public final class BatchPacer {
-    /// What a request costs the machines involved, client and network too, about: the next can't be expected sooner.
+    /// The approximate cost of one request on all machines involved, including client and network.
+    /// The next request cannot be expected sooner.
     private static final long NANOS_PER_ITEM = 100_000;
 
     private static final long NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(8);
 
-    /// Batches after which one waits for more than the usual size.
+    /// The number of batches after which one batch waits for more than the target size.
     private static final int PROBE_INTERVAL = 8;
 
-    /// A size that isn't reached any more is forgotten by this part with each batch.
+    /// The target size shrinks by one part in this many with each batch that does not reach it.
     private static final int DECAY = 16;
 
     private int target;
     private int sinceProbe;
     private long endedNanos = System.nanoTime() - NANOS_MAX;
 
-    /// How many make a batch that goes at once.
+    /// Returns the size at which a batch is sent immediately.
     int target() {
         return sinceProbe == PROBE_INTERVAL ? Integer.MAX_VALUE : target;
     }
 
-    /// Nanoseconds that a batch of `waiting` should still wait for company, 0 if it should go now.
+    /// Returns how many more nanoseconds a batch of `waiting` requests should wait for further
+    /// requests; 0 if it should be sent immediately.
     public long nanosToWait(int waiting, long nowNanos) {
         if (waiting >= target()) {
             return 0;
@@ -41,13 +48,13 @@ public final class BatchPacer {
         return Math.max(0, endedNanos + patience - nowNanos);
     }
 
-    /// A batch was sent.
+    /// Records that a batch was sent.
     public void began(int size) {
         sinceProbe = sinceProbe == PROBE_INTERVAL ? 0 : sinceProbe + 1;
         target = Math.max(size, target - Math.ceilDiv(target, DECAY));
     }
 
-    /// The batch has been answered: from now on its clients may come back.
+    /// Records that the batch has completed, so its clients may send their next requests.
     public void ended(long nowNanos) {
         endedNanos = nowNanos;
     }

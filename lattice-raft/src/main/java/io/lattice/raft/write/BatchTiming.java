@@ -2,15 +2,20 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// When the next batch may go: at once, unless it is worth waiting for more, or one was refused a moment ago.
+/// Decides when the proposer may send its next batch of writes. A batch is sent immediately, unless
+/// waiting for more commands pays off or the previous batch has just failed.
 ///
-/// A leader waits for clients that it has just answered ([BatchPacer]) and for those that come as a stream ([StreamPacer]). A follower does for the
-/// first, and for the second when the leader says so: an entry is shared only if all nodes send at about the same time. Whatever comes of
-/// a tenant that has no stream ends the wait for streams: who saves nothing by a wait shouldn't pay for it.
+/// A leader waits for two kinds of clients. Closed-loop clients send their next write when they
+/// receive a response ([BatchPacer]). Streams are writes that arrive independently of responses
+/// ([StreamPacer]). A follower also waits for closed-loop clients, but waits for streams only when
+/// the leader asks it to. Nodes can share a log entry only if they all send at about the same time.
 ///
-/// Not thread-safe: the proposer guards it.
+/// A command from a tenant that has no stream ends the wait for streams, because a tenant that
+/// gains nothing from the wait should not pay for it.
+///
+/// Not thread-safe: guarded by the proposer's lock.
 final class BatchTiming {
-    /// Pause before something that was surely not appended is routed again.
+    /// The delay before a proposal that was definitely not appended is retried.
     static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final BatchPacer batches = new BatchPacer();
@@ -19,6 +24,8 @@ final class BatchTiming {
     private long pauseEndNanos;
     private long retryNanos;
 
+    /// Creates the timing of one proposer.
+    ///
     /// @param waitNanosMax the longest wait for a stream
     BatchTiming(long waitNanosMax, long nowNanos) {
         this.stream = new StreamPacer(waitNanosMax, nowNanos);
@@ -27,47 +34,48 @@ final class BatchTiming {
         this.retryNanos = nowNanos;
     }
 
-    /// As the leader, this node sent an entry.
+    /// Records that this node, as the leader, has submitted an entry.
     void entryBegan(EntryInFlight entry) {
         int commands = entry.commands();
         stream.began(commands, entry.earlyCommands(), entry.beganNanos());
         batches.began(stream.commandsThatComeBack(commands));
     }
 
-    /// That entry was applied.
+    /// Records that the submitted entry was applied.
     void entryEnded(long nowNanos) {
         batches.ended(nowNanos);
         stream.ended(nowNanos);
     }
 
-    /// As a follower, this node forwarded a proposal.
+    /// Records that this node, as a follower, has forwarded a proposal.
     void proposalBegan(int commands) {
         batches.began(commands);
     }
 
-    /// That proposal was applied.
+    /// Records that the forwarded proposal was applied.
     ///
-    /// @param pauseNanos how long the leader wants the next one to wait
+    /// @param pauseNanos how long the leader wants the next proposal to wait
     void proposalEnded(long pauseNanos, long nowNanos) {
         batches.ended(nowNanos);
         pause(pauseNanos, nowNanos);
     }
 
-    /// The leader wants the next proposal to wait since the last was applied. It does no longer than this node may wait, whatever the leader
-    /// says.
+    /// Delays the next proposal as the leader requests, counting from the time when the last one
+    /// was applied. The delay never exceeds this node's own maximum wait.
     void pause(long nanos, long appliedNanos) {
         pauseEndNanos = appliedNanos + Math.clamp(nanos, 0, pauseNanosMax);
     }
 
-    /// What was sent came back: nothing is sent for a moment.
+    /// Records that a batch has failed, which briefly suspends sending.
     void retryLater(long nowNanos) {
         retryNanos = nowNanos + RETRY_NANOS;
     }
 
-    /// How long so many should still wait, nanoseconds; 0 if they may go.
+    /// Returns how many more nanoseconds a batch of this many commands should wait; 0 if it may be
+    /// sent.
     ///
     /// @param leads whether this node leads
-    /// @param hurried whether some are of a tenant that has no stream
+    /// @param hurried whether some commands belong to a tenant that has no stream
     long nanosToWait(boolean leads, int commands, boolean hurried, long nowNanos) {
         long forStream = 0;
         if (!hurried && !StreamPacer.isEnough(commands)) {
@@ -77,8 +85,9 @@ final class BatchTiming {
         return Math.max(0, Math.max(forCompany, retryNanos - nowNanos));
     }
 
-    /// How long, from the end of an entry that holds one, another node should wait before it forwards the next, nanoseconds. 0 if nobody waits
-    /// for a stream.
+    /// Returns how many nanoseconds a follower should wait before it forwards its next proposal,
+    /// counting from the end of the entry that contained its last one. Returns 0 if the leader is
+    /// not waiting for a stream.
     long nanosForOthers() {
         return stream.nanosForOthers();
     }

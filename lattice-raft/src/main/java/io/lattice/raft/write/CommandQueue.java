@@ -10,71 +10,78 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The commands of this node's clients that wait to be proposed, bounded in number and bytes. Those of one tenant are in the
-/// order in which they came. Tenants take turns by the bytes that their commands have (deficit round robin), so that one
-/// command of a tenant is in the next batch however many another has waiting. The cluster's own commands go first.
+/// Queues the commands of this node's clients until they are proposed to Raft, and schedules them
+/// fairly between tenants. A tenant is the owner of one keyspace (an isolated set of keys).
 ///
-/// A batch takes as long as it is large. So while several tenants are there, none may put more than a small part into one:
-/// the others' commands would wait for it.
+/// The commands of one tenant stay in arrival order. Tenants are served by deficit round robin over
+/// the bytes of their commands. A tenant's command therefore gets into the next batch, however many
+/// commands another tenant has queued. The cluster's internal commands go first.
 ///
-/// Beyond the bounds, tenants that have more than a small share waiting are refused.
+/// A batch takes longer the larger it is. While several tenants are active, each may therefore add
+/// only a small amount to a batch, so that it does not delay the commands of the others.
 ///
-/// It also tells which tenants' commands come as a stream ([StreamDetector]), and so may wait for more of them.
+/// The queue is bounded in commands and in bytes. When it is full, it still accepts commands from
+/// tenants that have less than a small reserved amount queued, and refuses all others.
 ///
-/// Not thread-safe: the proposer guards it.
+/// The queue also detects which tenants send a stream of commands that arrive independently of
+/// responses ([StreamDetector]). Their commands may wait for a larger batch.
+///
+/// Not thread-safe: guarded by the proposer's lock.
 final class CommandQueue {
-    /// What a tenant may take in its turn.
+    /// The number of bytes that a tenant is credited in each round of the round robin.
     private static final int QUANTUM_BYTES = 4 << 10;
 
-    /// What a command costs beside its bytes.
+    /// The fixed cost that is charged for each command in addition to its size.
     private static final int COMMAND_BYTES = 128;
 
-    /// What one tenant may put into a batch while there are others.
+    /// The limit on one tenant's commands in a batch while other tenants are active.
     private static final int SHARED_COMMANDS_MAX = 128;
 
     private static final int SHARED_BYTES_MAX = 256 << 10;
 
-    /// The part of the queue that a tenant may use however full it is.
+    /// A tenant may use one part in this many of the queue's capacity, however full the queue is.
     private static final int RESERVED_PART = 16;
 
     private static final int RESERVED_COMMANDS_MAX = 64;
 
-    /// Batches without a command of a tenant's after which it isn't there any more.
+    /// The number of batches without a command from a tenant after which it no longer counts as
+    /// active.
     private static final int IDLE_BATCHES_MAX = 1_000;
 
     private final WriteSettings settings;
 
-    /// The cluster's own commands, and those that were taken before.
+    /// The commands that go first: the cluster's internal commands, and commands that were
+    /// requeued.
     private final ArrayDeque<Pending> first = new ArrayDeque<>();
 
-    /// The tenants that are there, by keyspace.
+    /// The active tenants, by keyspace.
     private final Map<Integer, Lane> lanes = new HashMap<>();
 
-    /// Those that have something waiting, the one whose turn it is first.
+    /// The tenants with queued commands, in round-robin order, starting with the current one.
     private final ArrayDeque<Lane> turns = new ArrayDeque<>();
 
     private int size;
     private long bytes;
     private long batches;
 
-    /// How many of [#turns] hurry.
+    /// The number of lanes in [#turns] whose commands should not wait for a larger batch.
     private int hurriedLanes;
 
     private int early;
 
-    /// Whether [#first] may hold commands that were put back.
+    /// Whether [#first] may contain requeued commands.
     private boolean hasPutBack;
 
-    /// A command and its caller.
+    /// A queued command, with its deadline and its caller's callback.
     ///
-    /// @param deadlineNanos of System.nanoTime
+    /// @param deadlineNanos the deadline, as a System.nanoTime value
     record Pending(Command command, long deadlineNanos, Proposer.Completion completion) {
         private int bytes() {
             return command.getSerializedSize();
         }
     }
 
-    /// One tenant's commands.
+    /// The queued commands and the round-robin scheduling state of one tenant.
     private static final class Lane {
         private final ArrayDeque<Pending> waiting = new ArrayDeque<>();
         private final StreamDetector arrivals = new StreamDetector();
@@ -96,7 +103,8 @@ final class CommandQueue {
         this.settings = settings;
     }
 
-    /// Encoded commands that make a batch; a single larger one still gets a batch of its own.
+    /// Returns the limit on the encoded size of a batch. A single larger command still gets a batch
+    /// of its own.
     long batchBytesMax() {
         return settings.batchBytesMax();
     }
@@ -109,7 +117,7 @@ final class CommandQueue {
         return size;
     }
 
-    /// Whether the next command fits into so many bytes.
+    /// Returns whether there is a next command and it fits into the given number of bytes.
     boolean firstFits(long bytesMax) {
         Pending next =
                 !first.isEmpty()
@@ -118,22 +126,24 @@ final class CommandQueue {
         return next != null && next.bytes() <= bytesMax;
     }
 
-    /// Whether a command waits that shouldn't wait for more: of a tenant that has no stream of them, or one that was put back.
+    /// Returns whether a queued command should not wait for a larger batch. That applies if its
+    /// tenant has no stream, if it was requeued, or if waiting is disabled.
     boolean isHurried() {
         return hurriedLanes > 0 || hasPutBack || settings.batchWaitMax().isZero();
     }
 
-    /// How many commands have come early since this was last asked: while the batch that was taken last was under way, if it held others of their
-    /// tenant, or if that has a stream.
+    /// Returns the number of early commands since the last call, and resets the count. A command is
+    /// early if it arrived while the latest batch was in flight, and either that batch contained
+    /// commands of the same tenant or the tenant has a stream.
     int takeEarly() {
         int taken = early;
         early = 0;
         return taken;
     }
 
-    /// Appends a command, or answers false if the queue is full.
+    /// Appends a command, or returns false if the queue is full.
     ///
-    /// @param underWay whether the batch that was taken last is still under way
+    /// @param underWay whether the latest batch is still in flight
     boolean add(Pending pending, boolean underWay, long nowNanos) {
         int keyspace = pending.command.getKeyspace();
         Lane lane = keyspace == KeyCodec.STORE_KEYSPACE ? null : lane(keyspace);
@@ -165,7 +175,7 @@ final class CommandQueue {
         }
     }
 
-    /// Nothing of it waits any more.
+    /// Resets a lane that has no more queued commands.
     private void emptied(Lane lane) {
         lane.deficitBytes = 0;
         if (lane.hurried) {
@@ -197,7 +207,7 @@ final class CommandQueue {
         bytes += (long) sign * pending.bytes();
     }
 
-    /// Moves commands into a proposal, at least one, as many as the limits let in.
+    /// Moves as many commands into a proposal as the limits allow, but at least one.
     List<Pending> takeInto(Proposal.Builder proposal, long bytesMax) {
         batches++;
         Taking taking = new Taking(proposal, bytesMax);
@@ -227,7 +237,7 @@ final class CommandQueue {
             }
             while (!lane.waiting.isEmpty() && cost(lane) <= lane.deficitBytes) {
                 if (!taking.fits(lane.head())) {
-                    // Its turn goes on with the next batch.
+                    // This tenant's round continues in the next batch.
                     turns.addAll(satisfied);
                     return;
                 }
@@ -274,7 +284,7 @@ final class CommandQueue {
         }
     }
 
-    /// A batch being filled.
+    /// Collects the commands of one batch, up to its limits on count and size.
     private final class Taking {
         private final Proposal.Builder proposal;
         private final long bytesMax;
@@ -301,7 +311,7 @@ final class CommandQueue {
         }
     }
 
-    /// Queues commands again, before all others, as they came first.
+    /// Requeues commands ahead of all others, because they arrived first.
     void putBack(List<Pending> taken) {
         hasPutBack = true;
         for (int i = taken.size() - 1; i >= 0; i--) {
@@ -310,7 +320,8 @@ final class CommandQueue {
         }
     }
 
-    /// Removes the commands whose time is up. One that was put back may stand before younger ones, never behind.
+    /// Removes and returns the commands whose deadline has passed. Checking the heads of the queues
+    /// is enough: a requeued command may precede younger commands, but never follows them.
     List<Pending> removeLate(long nowNanos) {
         List<Pending> late = List.of();
         for (Pending next = pollLate(nowNanos); next != null; next = pollLate(nowNanos)) {

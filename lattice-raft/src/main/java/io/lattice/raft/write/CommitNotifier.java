@@ -2,11 +2,15 @@ package io.lattice.raft.write;
 
 import io.lattice.statemachine.apply.LogPosition;
 
-/// Followers hear of what is committed. Thread-safe; cheap, and never blocks.
+/// Notifies followers that a log entry is committed. Thread-safe; the methods are cheap and never
+/// block.
 public interface CommitNotifier {
-    /// Whether the follower has `index` on disk. If so, the caller tells it that it is committed, and nobody else will.
+    /// Returns whether the follower has `index` on disk. If it has, the caller must report the
+    /// commit in its response to the follower's forwarded proposal, because no separate
+    /// notification will be sent.
     boolean leaveToAnswer(String raftId, long index);
 
-    /// Has every follower told that an entry is committed, unless it was left to an answer.
+    /// Notifies every follower that an entry is committed, except those for which [#leaveToAnswer]
+    /// has left that to a response.
     void announce(LogPosition committed);
 }

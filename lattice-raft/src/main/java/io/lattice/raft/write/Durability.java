@@ -1,11 +1,13 @@
 package io.lattice.raft.write;
 
-/// When callers are told that a write is done. The node that they have asked decides it, and its entry says what the others have to do.
+/// The durability mode, which determines when a write is acknowledged to the client. The node that
+/// received the request decides, and the log entry tells the other nodes what they have to do.
 public enum Durability {
-    /// When a majority of the voters have it on disk.
+    /// Acknowledges a write when a majority of the voters have it on disk.
     QUORUM,
-    /// When all voters have it on disk.
+    /// Acknowledges a write when all voters have it on disk.
     SYNC,
-    /// When a majority of the voters have it in memory, if they may go by that mode too; else on disk.
+    /// Acknowledges a write when a majority of the voters have it in memory. A voter that does not
+    /// allow this mode itself counts only once it has the write on disk.
     ASYNC
 }

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The log entry under way on the leader. Not thread-safe: the proposer guards it.
+/// The log entry that the leader has submitted to Raft and not yet applied, with the proposals that
+/// it contains. Not thread-safe: guarded by the proposer's lock.
 ///
-/// @param own this node's proposal in it, if there is one
-/// @param forwarded the other nodes' proposals in it that aren't answered yet
-/// @param earlyCommands those of all its commands that came early
+/// @param own this node's proposal in the entry; null if there is none
+/// @param forwarded the other nodes' proposals in the entry that have not received a response yet
+/// @param earlyCommands how many of the entry's commands arrived while an earlier batch was in
+///     flight, as defined by [CommandQueue#takeEarly]
 record EntryInFlight(
         BatchMessage message,
         @Nullable PendingProposal own,
@@ -21,10 +23,11 @@ record EntryInFlight(
         int earlyCommands,
         long beganNanos) {
 
-    /// Makes the next entry of what waits, of one proposal at least, and registers this node's own part.
+    /// Builds the next entry from the queued work, with at least one proposal, and registers this
+    /// node's own proposal.
     ///
-    /// @param term in which this node leads, and in which they were taken
-    /// @param ownFirst whose turn it is, if not all has room
+    /// @param term the term in which this node leads, and in which the proposals were accepted
+    /// @param ownFirst whether this node's commands take priority if not everything fits
     static EntryInFlight take(
             ForwardedQueue forwarded, PendingProposals proposals, long term, boolean ownFirst) {
         CommandQueue waiting = proposals.waiting();
@@ -41,8 +44,8 @@ record EntryInFlight(
             own = proposals.take(room);
         }
         if (own != null) {
-            // The ticks are in it, and what stands before a tick is written at once, however much
-            // it changes.
+            // This node's proposal goes first. It contains the lease ticks, and everything that
+            // precedes a tick is written immediately, however much it changes.
             batch.addProposals(0, own.proposal);
         }
         batch.setSyncLater(batch.getProposalsList().stream().allMatch(Proposal::getSyncLater));
@@ -55,26 +58,28 @@ record EntryInFlight(
                 System.nanoTime());
     }
 
-    /// How many commands it holds.
+    /// Returns the number of commands in the entry.
     int commands() {
         return message.batch().getProposalsList().stream()
                 .mapToInt(Proposal::getCommandsCount)
                 .sum();
     }
 
-    /// Takes those of the other nodes' proposals that are to be answered now; the others are answered later.
+    /// Removes and returns the forwarded proposals that should get their response at this point.
+    /// The others get it later.
     List<Forwarded> takeForwarded(Predicate<Forwarded> now) {
         List<Forwarded> taken = new ArrayList<>();
         forwarded.removeIf(f -> now.test(f) && taken.add(f));
         return taken;
     }
 
-    /// Takes all that aren't answered yet.
+    /// Removes and returns all forwarded proposals that have not received a response yet.
     List<Forwarded> takeForwarded() {
         return takeForwarded(_ -> true);
     }
 
-    /// Whether it became this one: an origin uses a sequence number once, so the first proposal names the entry.
+    /// Returns whether the given batch is this entry. An origin (a proposing process) uses each
+    /// sequence number only once, so the first proposal identifies the entry.
     boolean isFirstOf(CommandBatch batch) {
         Proposal mine = message.batch().getProposals(0);
         Proposal theirs = batch.getProposals(0);

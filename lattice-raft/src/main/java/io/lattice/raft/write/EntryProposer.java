@@ -12,13 +12,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The leader's half of a [Proposer]: makes log entries of what this node's clients want and of what other nodes forward, one at a
-/// time, and tells the other nodes what became of theirs.
+/// Implements the leader's half of a [Proposer]. It combines the commands of this node's clients
+/// and the proposals forwarded by followers into log entries, with one entry in flight at a time.
+/// It reports to each follower whether its proposal was committed.
 ///
-/// What other nodes forward is appended in the order in which it was sent, or not at all ([ForwardOrder]).
+/// Forwarded proposals are appended in the order in which they were sent, or not at all
+/// ([ForwardOrder]).
 ///
-/// The proposer's lock guards it. Callers hold that lock; only [#committed] and what the division calls back take it themselves, and what is
-/// returned to be run is run without it.
+/// Guarded by the proposer's lock, which callers must hold. Only [#committed] and the callback from
+/// the local Ratis division (this node's instance of the group) acquire the lock themselves.
+/// Returned tasks must be run without the lock.
 final class EntryProposer {
     private static final Logger LOG = LoggerFactory.getLogger(EntryProposer.class);
 
@@ -35,11 +38,16 @@ final class EntryProposer {
     private final LeakedPermits refusals = new LeakedPermits();
     private @Nullable EntryInFlight inFlight;
 
-    /// The other nodes' proposals that waited when this node's commands were last in an entry. It is its turn again once these are gone:
-    /// else large ones of others would keep its own clients, and the ticks of leases, waiting for ever.
+    /// Marks the forwarded proposals that were queued when this node's own commands were last
+    /// included in an entry. Once those have left the queue, this node's commands get priority
+    /// again. Otherwise, large proposals from other nodes could starve this node's clients and the
+    /// lease ticks.
     private long passedBy;
 
-    /// @param lock the proposer's, which guards the submitter, the proposals and the timing too
+    /// Creates the leader's half of a proposer.
+    ///
+    /// @param lock the proposer's lock, which also guards the submitter, the proposals and the
+    ///     timing
     EntryProposer(
             ReentrantLock lock,
             Submitter submitter,
@@ -61,25 +69,27 @@ final class EntryProposer {
         return inFlight != null;
     }
 
-    /// Whether commands of this node's clients are in the entry under way.
+    /// Returns whether the entry in flight contains commands of this node's clients.
     boolean hasOwnInFlight() {
         return inFlight != null && inFlight.own() != null;
     }
 
-    /// How many commands of other nodes wait.
+    /// Returns the number of queued commands from other nodes.
     int forwardedCommands() {
         return forwarded.commands();
     }
 
-    /// Whether some of them shouldn't wait for more.
+    /// Returns whether some forwarded commands should not wait for a larger batch.
     boolean isHurried() {
         return forwarded.isHurried();
     }
 
-    /// Queues another node's proposal if this node leads in the term in which it was sent, and no later one of that process has been taken.
+    /// Queues another node's proposal. It is accepted only if the queue has space, this node leads
+    /// in the term in which it was sent, and no later proposal of the same process has been
+    /// accepted.
     ///
-    /// @param callback runs once if it was queued
-    /// @return whether it was
+    /// @param callback runs once if the proposal was queued
+    /// @return whether the proposal was queued
     boolean add(ForwardRequest request, Consumer<ForwardReply> callback) {
         boolean accepted =
                 !forwarded.isFull()
@@ -102,18 +112,19 @@ final class EntryProposer {
         return accepted;
     }
 
-    /// Removes what was forwarded in earlier terms than `term`.
+    /// Removes the proposals that were forwarded in terms before `term`.
     ///
-    /// @return refuses it; null if there was none
+    /// @return a task that sends their refusals; null if there were none
     @Nullable Runnable refuseBefore(long term) {
         List<Forwarded> refused = forwarded.removeBefore(term);
         return refused.isEmpty() ? null : () -> answer(refused, false);
     }
 
-    /// Makes the next entry of what waits, which must be something, while none is under way.
+    /// Builds the next entry from the queued work. Work must be queued, and no entry may be in
+    /// flight.
     ///
-    /// @param term in which this node leads
-    /// @return submits it
+    /// @param term the term in which this node leads
+    /// @return a task that submits the entry
     Runnable take(long term) {
         EntryInFlight entry =
                 EntryInFlight.take(forwarded, proposals, term, forwarded.hasPassed(passedBy));
@@ -162,7 +173,8 @@ final class EntryProposer {
         failed.forEach(f -> f.answer(result));
     }
 
-    /// An entry is about to be applied here. On the applying thread, without the lock.
+    /// Notifies the followers of a committed entry that is about to be applied on this node. Called
+    /// on the apply thread, without the lock.
     void committed(LogPosition position, CommandBatch batch) {
         long index = position.index();
         List<Forwarded> told = List.of();
@@ -185,9 +197,10 @@ final class EntryProposer {
         }
     }
 
-    /// An entry was applied here.
+    /// Records that an entry was applied on this node.
     ///
-    /// @return other nodes' proposals that are to be answered now: those in it that weren't when it was committed
+    /// @return the entry's forwarded proposals that got no response at commit time, and need one at
+    ///     this point
     List<Forwarded> applied(CommandBatch batch) {
         EntryInFlight entry = inFlight;
         if (entry == null || !entry.isFirstOf(batch)) {
@@ -199,9 +212,10 @@ final class EntryProposer {
         return entry.takeForwarded();
     }
 
-    /// Gives up an entry that has been under way for so long: nothing else may wait for it for ever.
+    /// Abandons the entry in flight if it is at least `nanosMax` old, so that it cannot block other
+    /// work forever.
     ///
-    /// @return tells the other nodes; null if there is no such entry
+    /// @return a task that notifies the other nodes; null if there is no such entry
     @Nullable Runnable giveUp(long nowNanos, long nanosMax) {
         EntryInFlight entry = inFlight;
         if (entry == null || nowNanos - entry.beganNanos() < nanosMax) {
@@ -211,14 +225,15 @@ final class EntryProposer {
         List<Forwarded> unanswered = entry.takeForwarded();
         boolean undecided = !entry.message().withdraw();
         PendingProposal own = entry.own();
-        // If it isn't appended, its callers' time is up.
+        // If the entry was not appended, its callers' deadlines have passed anyway.
         if (own != null && undecided) {
             own.becomeUndecided(entry.message().appendTerm());
         }
         return () -> answer(unanswered, undecided);
     }
 
-    /// For how long every entry has been refused for want of room, nanoseconds; 0 if they are taken.
+    /// Returns for how many nanoseconds Ratis has refused every entry for lack of capacity; 0 if it
+    /// accepts entries.
     long refusedNanos(long nowNanos) {
         return refusals.nanos(nowNanos);
     }

@@ -4,15 +4,20 @@ import io.lattice.proto.command.Proposal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// Keeps what a process forwards in the order in which it was sent. A network that was cut may deliver a proposal by its old connection
-/// long after its callers have given up, and after later ones that came by a new connection: appended then, it would undo what was
-/// written since.
+/// Ensures that the leader accepts the proposals that another process forwards only in the order in
+/// which they were sent.
 ///
-/// A leader takes only what was sent to it in its own term, so it needs to remember no more than what it has taken in that term.
+/// After a network partition, an old connection may deliver a proposal long after its callers have
+/// timed out, and after later proposals have arrived over a new connection. Appending it then would
+/// overwrite more recent writes, so it is rejected.
 ///
-/// Not thread-safe: the proposer guards it.
+/// A leader accepts only proposals that were sent in its own term, so it needs to remember only
+/// what it has accepted in that term.
+///
+/// Not thread-safe: guarded by the proposer's lock.
 final class ForwardOrder {
-    /// Processes that are remembered. Far more than are ever started in one term.
+    /// The maximum number of processes that are remembered. It is far more than are ever started in
+    /// one term.
     private static final int ORIGINS_MAX = 1_024;
 
     private final Map<Long, Long> lastSequences =
@@ -27,10 +32,11 @@ final class ForwardOrder {
 
     private long term;
 
-    /// Takes a proposal unless one that the same process sent later was taken in this term.
+    /// Accepts a proposal, unless the same or a later proposal of its process was accepted in this
+    /// term.
     ///
-    /// @param leaderTerm the term in which it was sent and in which this node leads
-    /// @return whether it was taken
+    /// @param leaderTerm the term in which the proposal was sent and in which this node leads
+    /// @return whether the proposal was accepted
     boolean take(long leaderTerm, Proposal proposal) {
         if (leaderTerm != term) {
             term = leaderTerm;

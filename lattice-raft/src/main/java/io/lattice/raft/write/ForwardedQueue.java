@@ -10,27 +10,31 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Other nodes' proposals that wait for the leader's next entry, in the order in which they came. Not thread-safe: the
-/// proposer guards it.
+/// Queues the proposals that followers have forwarded to the leader, in arrival order, until they
+/// are included in a log entry. Not thread-safe: guarded by the proposer's lock.
 public final class ForwardedQueue {
-    /// Each node has at most one under way, so this is never reached in earnest.
+    /// The queue's capacity. Each node has at most one proposal in flight, so it is never reached
+    /// in practice.
     private static final int MAX = 1_024;
 
     private final ArrayDeque<Forwarded> waiting = new ArrayDeque<>();
     private int commands;
     private int hurried;
 
-    /// How many have come, and how many of these don't wait any more.
+    /// The total number of proposals that were added; `left` counts those that were removed.
     private long came;
 
     private long left;
 
-    /// What a follower forwarded, while it waits to become part of an entry.
+    /// A proposal that a follower has forwarded to the leader, with the callback for the leader's
+    /// response.
     ///
-    /// @param term in which it was sent, and this node led when it came
+    /// @param term the term in which the proposal was sent, and in which this node led when it
+    ///     arrived
     /// @param from the follower's Raft identity
-    /// @param earlyCommands how many came early to the follower, as in [CommandQueue#takeEarly]
-    /// @param hurried whether some shouldn't wait for more
+    /// @param earlyCommands how many commands reached the follower while an earlier batch was in
+    ///     flight, as defined by [CommandQueue#takeEarly]
+    /// @param hurried whether some commands should not wait for a larger batch
     /// @param callback runs once
     public record Forwarded(
             Proposal proposal,
@@ -47,10 +51,11 @@ public final class ForwardedQueue {
             callback.accept(reply(result));
         }
 
-        /// It is committed.
+        /// Responds to the follower that the proposal is committed.
         ///
-        /// @param position of the entry if the follower is known to have it on disk, or none
-        /// @param pauseNanos how long the follower should wait with its next one
+        /// @param position the entry's position if the follower is known to have it on disk;
+        ///     otherwise [LogPosition#NONE]
+        /// @param pauseNanos how long the follower should wait before it forwards its next proposal
         void answerCommitted(LogPosition position, long pauseNanos) {
             callback.accept(
                     ForwardReply.newBuilder()
@@ -70,22 +75,22 @@ public final class ForwardedQueue {
         return waiting.size() >= MAX;
     }
 
-    /// How many commands are in them all.
+    /// Returns the total number of commands in the queued proposals.
     int commands() {
         return commands;
     }
 
-    /// Whether some shouldn't wait for more.
+    /// Returns whether some queued proposal should not wait for a larger batch.
     boolean isHurried() {
         return hurried > 0;
     }
 
-    /// Stands for all that have come so far.
+    /// Returns a mark that stands for all proposals added so far.
     long mark() {
         return came;
     }
 
-    /// Whether none of those waits any more that had come when a mark was made.
+    /// Returns whether all proposals that were added before a mark have left the queue.
     boolean hasPassed(long mark) {
         return left >= mark;
     }
@@ -97,9 +102,9 @@ public final class ForwardedQueue {
         commands += forwarded.proposal.getCommandsCount();
     }
 
-    /// Moves proposals from the head into a batch, as many as the limit lets in.
+    /// Moves as many proposals from the head of the queue into a batch as the size limit allows.
     ///
-    /// @param anyway whether the first one goes in however large it is
+    /// @param anyway whether the first proposal is included even if it exceeds the limit
     List<Forwarded> takeInto(CommandBatch.Builder batch, long bytesMax, boolean anyway) {
         List<Forwarded> taken = new ArrayList<>();
         long bytes = 0;
@@ -114,7 +119,7 @@ public final class ForwardedQueue {
         return taken;
     }
 
-    /// Removes those that were sent in earlier terms.
+    /// Removes and returns the proposals that were sent in earlier terms.
     List<Forwarded> removeBefore(long term) {
         List<Forwarded> removed = new ArrayList<>();
         while (!waiting.isEmpty() && waiting.getFirst().term < term) {

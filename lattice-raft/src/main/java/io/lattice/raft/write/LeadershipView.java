@@ -2,23 +2,28 @@ package io.lattice.raft.write;
 
 import org.jspecify.annotations.Nullable;
 
-/// Where this node stands in its group: what the proposer and the read index decide by. Read at any time, without a
-/// lock; two calls may see two different leaderships. Thread-safe.
+/// Gives the proposer and the read index read-only access to this node's Raft state in one group:
+/// term, leader, commit index and voters.
+///
+/// Thread-safe. The methods can be called at any time and take no lock, so two calls may observe
+/// different leaders or terms.
 public interface LeadershipView {
-    /// This node's identity.
+    /// Returns this node's Raft identity.
     String raftId();
 
-    /// The newest term that this node has promised to; 0 before it runs.
+    /// Returns this node's current term; 0 before the group runs.
     long term();
 
-    /// Whether this node leads and has applied everything of earlier terms, as far as it knows.
+    /// Returns whether this node, as far as it knows, leads and has applied all entries of earlier
+    /// terms.
     boolean isReadyLeader();
 
-    /// The leader as far as this node knows, or null.
+    /// Returns the leader's identity, or null if this node knows of no leader.
     @Nullable String leader();
 
     long committedIndex();
 
-    /// The voters of now, one set, or two of which each needs a majority while the configuration changes.
+    /// Returns the current voters. During a configuration change there are two sets, and a quorum
+    /// needs a majority of each.
     Voters voters();
 }

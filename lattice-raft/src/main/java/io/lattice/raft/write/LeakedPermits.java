@@ -2,22 +2,27 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// For how long Ratis has refused every entry for want of room.
+/// Detects that Ratis has leaked all its write permits, by measuring how long it has refused every
+/// log entry for lack of capacity.
 ///
-/// Ratis hands out a bounded number of permits for entries under way and loses one now and then: an entry that is
-/// applied before it is registered never gives its permit back. Since the proposer has one entry
-/// under way, a refusal while there is none means that they are gone. Not thread-safe: the proposer guards it.
+/// Ratis has a bounded number of permits for entries in flight, and occasionally loses one: an
+/// entry that is applied before it is registered never releases its permit. The proposer has at
+/// most one entry in flight, so a refusal while no other entry is in flight means that the permits
+/// are gone.
+///
+/// Not thread-safe: guarded by the proposer's lock.
 final class LeakedPermits {
-    /// What waits is tried again every few milliseconds; after a longer pause nothing is known any more.
+    /// The longest gap between two refusals of one series. Queued work is retried every few
+    /// milliseconds, so after a longer gap the state of the permits is unknown.
     private static final long GAP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private boolean refused;
     private long firstNanos;
     private long lastNanos;
 
-    /// An entry was surely not appended.
+    /// Records that an entry was definitely not appended.
     ///
-    /// @param full whether for want of room
+    /// @param full whether Ratis refused it for lack of capacity
     void notAppended(boolean full, long nowNanos) {
         if (!full) {
             refused = false;
@@ -30,12 +35,13 @@ final class LeakedPermits {
         }
     }
 
-    /// Ratis took an entry.
+    /// Records that Ratis accepted an entry.
     void taken() {
         refused = false;
     }
 
-    /// Nanoseconds from the first to the last of the refusals that last; 0 if none does.
+    /// Returns the nanoseconds between the first and the last refusal of the ongoing series; 0 if
+    /// there is none.
     long nanos(long nowNanos) {
         return refused && nowNanos - lastNanos <= GAP_NANOS_MAX ? lastNanos - firstNanos : 0;
     }

@@ -3,22 +3,24 @@ package io.lattice.raft.write;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.raft.BatchMessage;
 
-/// This node's division, as the proposer needs it. Thread-safe.
+/// Gives the proposer access to the local Ratis division, which is this node's instance of one Raft
+/// group. Thread-safe.
 public interface LocalDivision {
-    /// Told that a batch won't be answered by being applied.
+    /// A callback that reports that submitting a batch to Ratis has failed, so the proposer must
+    /// not count on the batch being applied.
     interface Failed {
-        /// Says why, once.
+        /// Receives the cause of the failure. Called once.
         ///
-        /// @param full whether it was refused for want of room
+        /// @param full whether Ratis refused the batch for lack of capacity
         void accept(Throwable cause, boolean full);
     }
 
-    /// Submits a batch, as its leader.
+    /// Submits a batch while this node is the leader.
     ///
     /// @param failed called at most once, on any thread
     void submit(BatchMessage message, Failed failed);
 
-    /// Lets it apply its log up to `position`, which a leader calls committed, as soon as it has that on disk. Does nothing if it is no
-    /// follower any more.
+    /// Lets the division apply its log up to `position`, which a leader has reported as committed,
+    /// as soon as it has that entry on disk. Does nothing if this node is no longer a follower.
     void committed(LogPosition position);
 }

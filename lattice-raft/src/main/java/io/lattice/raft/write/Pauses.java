@@ -1,10 +1,11 @@
 package io.lattice.raft.write;
 
-/// The clock, and a way to be called back after a pause. Thread-safe.
+/// Provides a monotonic clock and a timer that runs callbacks after a delay. Thread-safe.
 public interface Pauses {
-    /// As System.nanoTime.
+    /// Returns the current time in nanoseconds, like System.nanoTime.
     long nanos();
 
-    /// Runs `callback` once, on another thread, where it must not block.
+    /// Runs `callback` once after `nanos` nanoseconds, on another thread. The callback must not
+    /// block.
     void later(long nanos, Runnable callback);
 }

@@ -7,31 +7,33 @@ import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.List;
 
-/// One proposal of this node and the callers that wait for it, in the order of its commands. Not thread-safe: the
-/// proposer guards it.
+/// A proposal (a batch of commands) from this node that awaits its outcome, with the waiting
+/// callers in the order of its commands. Not thread-safe: guarded by the proposer's lock.
 final class PendingProposal {
     final Proposal proposal;
     final List<Pending> pendings;
 
-    /// How many commands came early since the last one was made.
+    /// The number of early commands since the previous proposal was built; see
+    /// [CommandQueue#takeEarly].
     final int earlyCommands;
 
-    /// Whether some of its commands shouldn't wait for more.
+    /// Whether some of its commands should not wait for a larger batch.
     final boolean hurried;
 
-    /// Whether it may be in the log without anybody here who would be told of a failure.
+    /// Whether its outcome is unknown: it may be in the log, and this node would not be notified of
+    /// a failure.
     boolean undecided;
 
     /// The term in which it was appended or forwarded, if it was.
     long term;
 
-    /// How long the next one had better wait after this one.
+    /// How long the next proposal should wait after this one.
     long pauseNanos;
 
-    /// When it was applied, or made if it isn't yet.
+    /// The time at which it was applied, or at which it was created if it is not applied yet.
     long appliedNanos = System.nanoTime();
 
-    /// The leader that it was forwarded to; empty if it wasn't.
+    /// The leader to which it was forwarded; empty if it was not forwarded.
     String forwardedTo = "";
 
     PendingProposal(Proposal proposal, List<Pending> pendings, int earlyCommands, boolean hurried) {
@@ -41,13 +43,14 @@ final class PendingProposal {
         this.hurried = hurried;
     }
 
-    /// Nobody will tell whether the entry of this term is in the log.
+    /// Marks the outcome as unknown: no notification will say whether the entry of this term is in
+    /// the log.
     void becomeUndecided(long appendTerm) {
         undecided = true;
         term = appendTerm;
     }
 
-    /// Tells the callers, in order.
+    /// Delivers the outcomes to the callers, in order.
     void complete(List<Outcome> outcomes) {
         for (int i = 0; i < pendings.size(); i++) {
             pendings.get(i).completion().done(outcomes.get(i));
@@ -58,9 +61,9 @@ final class PendingProposal {
         pendings.forEach(pending -> pending.completion().failed(failure));
     }
 
-    /// Asks the leader of its term to put it into the log.
+    /// Builds the request that asks the leader of the proposal's term to append it to the log.
     ///
-    /// @param raftId this node's
+    /// @param raftId this node's Raft identity
     PeerRequest.Builder request(String raftId) {
         return PeerRequest.newBuilder()
                 .setForward(

@@ -11,8 +11,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Makes this node's proposals of what waits, and keeps those that are under way or undecided, by sequence number. Not thread-safe: the
-/// proposer guards it.
+/// Builds this node's proposals (batches of commands) from the command queue. It tracks them by
+/// sequence number while they are in flight or their outcome is unknown. Not thread-safe: guarded
+/// by the proposer's lock.
 final class PendingProposals {
     private final CommandQueue waiting;
     private final Map<Long, PendingProposal> bySequence = new HashMap<>();
@@ -20,13 +21,16 @@ final class PendingProposals {
     private long lastSequence;
     private BooleanSupplier syncLater = () -> false;
 
-    /// @param origin random for each process
+    /// Creates an empty registry.
+    ///
+    /// @param origin the random id of this process
     PendingProposals(CommandQueue waiting, long origin) {
         this.waiting = waiting;
         this.origin = origin;
     }
 
-    /// Sets what says whether proposals may be confirmed before they are synced.
+    /// Sets the supplier that decides whether proposals may be acknowledged before they are
+    /// fsynced.
     void syncLater(BooleanSupplier allowed) {
         syncLater = allowed;
     }
@@ -35,17 +39,17 @@ final class PendingProposals {
         return origin;
     }
 
-    /// What proposals are made of.
+    /// Returns the queue from which proposals are built.
     CommandQueue waiting() {
         return waiting;
     }
 
-    /// Makes a proposal that fills a batch, if so much waits, and registers it.
+    /// Builds and registers a proposal, up to the size of a full batch.
     PendingProposal take() {
         return take(waiting.batchBytesMax());
     }
 
-    /// Makes a proposal of what waits, at least of one command, and registers it.
+    /// Builds and registers a proposal of up to `bytesMax` bytes, but with at least one command.
     PendingProposal take(long bytesMax) {
         Proposal.Builder proposal =
                 Proposal.newBuilder()
@@ -60,13 +64,15 @@ final class PendingProposals {
         return own;
     }
 
-    /// Queues a proposal's commands again, before all others, as they came first.
+    /// Unregisters a proposal and requeues its commands ahead of all others, because they arrived
+    /// first.
     void putBack(PendingProposal own) {
         remove(own.sequence());
         waiting.putBack(own.pendings);
     }
 
-    /// Whether its callers haven't been told anything yet.
+    /// Returns whether a proposal is still registered, which means that its callers have received
+    /// no result yet.
     boolean isRegistered(PendingProposal own) {
         return bySequence.containsKey(own.sequence());
     }

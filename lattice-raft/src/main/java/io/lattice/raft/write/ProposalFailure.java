@@ -1,15 +1,17 @@
 package io.lattice.raft.write;
 
-/// Why a request got no outcome from consensus.
+/// The reason why a request failed in the consensus layer instead of receiving an outcome.
 public enum ProposalFailure {
-    /// Not decided within the request timeout. It may still be applied.
+    /// The request was not decided within the request timeout. It may still be applied.
     TIMED_OUT,
     /// The leader that had the request was lost. It may still be applied.
     LEADER_LOST,
-    /// Applied and on a majority of the voters, but not on all of them within the request timeout, as [Durability#SYNC] asks.
+    /// The write is applied and stored on a majority of the voters. It did not reach all voters
+    /// within the request timeout, as [Durability#SYNC] requires.
     NOT_ON_ALL_VOTERS,
-    /// Too much waits already. Surely not applied.
+    /// Too many requests are already waiting. The request was definitely not applied.
     TOO_MANY_REQUESTS,
-    /// This node is stopping. Surely not applied, unless it had been handed on before.
+    /// This node is stopping. The request was definitely not applied, unless it had already been
+    /// submitted or forwarded.
     STOPPED
 }

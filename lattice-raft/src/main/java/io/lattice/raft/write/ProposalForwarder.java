@@ -9,10 +9,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// The follower's half of a [Proposer]: sends what this node's clients want to the leader, one proposal at a time.
+/// Implements the follower's half of a [Proposer]. It forwards the commands of this node's clients
+/// to the leader, with one proposal (a batch of commands) in flight at a time.
 ///
-/// The proposer's lock guards it. Callers hold that lock; only the leader's answers take it themselves, and what is returned to be run is
-/// run without it.
+/// Guarded by the proposer's lock, which callers must hold. Only the handlers of the leader's
+/// responses acquire the lock themselves. Returned tasks must be run without the lock.
 final class ProposalForwarder {
     private final ReentrantLock lock;
     private final Submitter submitter;
@@ -24,7 +25,10 @@ final class ProposalForwarder {
 
     private @Nullable PendingProposal inFlight;
 
-    /// @param lock the proposer's, which guards the submitter, the proposals and the timing too
+    /// Creates the follower's half of a proposer.
+    ///
+    /// @param lock the proposer's lock, which also guards the submitter, the proposals and the
+    ///     timing
     ProposalForwarder(
             ReentrantLock lock,
             Submitter submitter,
@@ -46,16 +50,17 @@ final class ProposalForwarder {
         return inFlight != null;
     }
 
-    /// The leader as far as this node knows, if it is another one.
+    /// Returns the known leader, or null if there is none or it is this node.
     @Nullable String leader() {
         String leader = raft.leader();
         return leader == null || leader.equals(raft.raftId()) ? null : leader;
     }
 
-    /// Makes the next proposal of what waits, which must be something, while none is under way.
+    /// Builds the next proposal from the queued commands. A command must be queued, and no proposal
+    /// may be in flight.
     ///
-    /// @param term in which `leader` leads
-    /// @return sends it
+    /// @param term the term in which `leader` leads
+    /// @return a task that sends the proposal
     Runnable take(String leader, long term) {
         PendingProposal proposal = proposals.take();
         timing.proposalBegan(proposal.pendings.size());
@@ -100,7 +105,8 @@ final class ProposalForwarder {
         }
     }
 
-    /// How long the next proposal had better wait once this one is applied, which it may be already.
+    /// Records how long the next proposal should wait after this one is applied, which may already
+    /// have happened.
     private void notePause(PendingProposal proposal, ForwardReply reply) {
         long nanos = TimeUnit.MICROSECONDS.toNanos(reply.getPauseUs());
         lock.lock();
@@ -114,7 +120,7 @@ final class ProposalForwarder {
         }
     }
 
-    /// A proposal of this node was applied here.
+    /// Records that a proposal of this node was applied locally.
     void applied(PendingProposal proposal) {
         if (inFlight == proposal) {
             inFlight = null;
@@ -123,14 +129,15 @@ final class ProposalForwarder {
         }
     }
 
-    /// Callers were told that they can't know: nothing waits for these any more.
+    /// Stops waiting for proposals whose callers have been notified that the outcome is unknown.
     void gaveUp(List<PendingProposal> failed) {
         if (inFlight != null && failed.contains(inFlight)) {
             inFlight = null;
         }
     }
 
-    /// Another leader: what the last one had is undecided unless it is applied here after all.
+    /// Handles a leader change. The outcome of a proposal sent to the former leader is unknown,
+    /// unless it is later applied on this node.
     void leaderChanged() {
         PendingProposal proposal = inFlight;
         if (proposal != null && !proposal.forwardedTo.equals(raft.leader())) {

@@ -18,26 +18,33 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Turns concurrent mutations into log entries, and tells their callers what became of them. All that waits while one entry
-/// is under way becomes the next one: a lone writer never waits, and a thousand writers share each sync, since [BatchPacer]
-/// lets them gather.
+/// Batches concurrent mutations into Raft log entries, and delivers each outcome to its caller. All
+/// commands that queue up while one entry is in flight form the next entry. A single writer never
+/// waits, and a thousand writers share each fsync, because [BatchPacer] lets their commands
+/// accumulate.
 ///
-/// A node's commands travel in a [Proposal] that carries the process' random origin and a sequence number. On the
-/// leader the proposals of this node and those that other nodes forwarded become one entry ([EntryProposer]); a follower
-/// forwards one proposal at a time to the leader ([ProposalForwarder]). Outcomes never travel: every node applies the same
-/// entry to the same effect, so the node that proposed takes them from its own apply, and a client that reads there
-/// afterwards sees its write.
+/// A node sends its commands in a [Proposal], which carries a sequence number and the origin, a
+/// random id of the process. The leader combines its own proposal and those that other nodes have
+/// forwarded into one entry ([EntryProposer]). A follower forwards one proposal at a time to the
+/// leader ([ProposalForwarder]).
 ///
-/// What may have been appended is never proposed again. A proposal that was surely not appended goes back to the
-/// head of the queue and is routed anew until its deadline. One whose fate is unknown stays registered: either the
-/// entry is applied here after all, or an entry of a later term comes first or the time is up, and its callers get
-/// the error that says that they can't know.
+/// Outcomes are never sent over the network. Every node applies the same entry with the same
+/// result, so the proposing node takes the outcomes from its own state machine. A client that then
+/// reads from that node sees its own write.
 ///
-/// Thread-safe: one lock guards it and all its parts. One thread of its own submits batches ([Submitter]), since submitting to
-/// Ratis may block. Completions of small batches run on the applying thread, those of large ones on `completions`; they must
-/// not block.
+/// A proposal that may have been appended is never proposed again. A proposal that was definitely
+/// not appended returns to the head of the queue, and is retried until its deadline. A proposal
+/// whose fate is unknown stays registered, and completes normally if its entry is applied on this
+/// node. If an entry of a later term is applied first, or the deadline passes, its callers receive
+/// an error that says that the outcome is unknown.
+///
+/// Thread-safe: one lock guards the proposer and all its parts. A dedicated thread submits the
+/// batches ([Submitter]), because submitting to Ratis may block. Completion callbacks run on the
+/// apply thread for small batches, and on the `completions` executor for large ones. They must not
+/// block.
 public final class Proposer {
-    /// Completions that the applying thread runs itself: handing over would cost a lone writer more than it saves.
+    /// The largest proposal whose completions run directly on the apply thread. A thread hand-off
+    /// would cost a single writer more than it saves.
     private static final int INLINE_COMPLETIONS_MAX = 16;
 
     private final LeadershipView raft;
@@ -56,17 +63,19 @@ public final class Proposer {
 
     private volatile @Nullable AllVotersAck answers;
 
-    /// What a caller is told, exactly once.
+    /// The callback that receives the result of a proposed command. Exactly one of its methods is
+    /// called, exactly once.
     public interface Completion {
-        /// The command was applied, or refused by the state.
+        /// Receives the outcome of a command that the state machine has applied or refused.
         void done(Outcome outcome);
 
         void failed(ProposalFailure failure);
     }
 
-    /// Makes a proposer that is started by [#start].
+    /// Creates a proposer, which must be started with [#start].
     ///
-    /// @param origin random for each process, so that no other's proposal is ever taken for its own
+    /// @param origin a random id of this process, so that another process's proposal is never
+    ///     mistaken for one of its own
     public Proposer(
             LeadershipView raft,
             PeerSender peers,
@@ -88,7 +97,8 @@ public final class Proposer {
                 new ProposalForwarder(lock, submitter, raft, peers, division, proposals, timing);
     }
 
-    /// Has callers told what became of their commands when `stored` says so, and not as soon as they are applied. Before [#start].
+    /// Makes `stored` decide when callers receive their outcomes, instead of delivering them as
+    /// soon as the commands are applied. Must be called before [#start].
     public void answerBy(AllVotersAck stored) {
         answers = stored;
         lock.lock();
@@ -99,9 +109,9 @@ public final class Proposer {
         }
     }
 
-    /// Begins to submit.
+    /// Starts the submitter thread.
     ///
-    /// @param died told if the submitting thread dies: nothing would ever be written here again
+    /// @param died called if that thread dies, after which no write on this node would ever succeed
     public void start(Consumer<Throwable> died) {
         submitter.start(died);
     }
@@ -110,7 +120,8 @@ public final class Proposer {
         return candidate == proposals.origin();
     }
 
-    /// Replicates `command`. Its size must have been checked before: it becomes a log entry as it is.
+    /// Replicates `command`. The caller must have checked its size, because it goes into a log
+    /// entry unchanged.
     public void propose(Command command, Completion completion) {
         long now = System.nanoTime();
         Pending pending =
@@ -138,7 +149,7 @@ public final class Proposer {
         }
     }
 
-    /// Commands of this node's clients that wait to be proposed.
+    /// Returns the number of commands from this node's clients that are waiting to be proposed.
     public int waitingCommands() {
         lock.lock();
         try {
@@ -148,8 +159,9 @@ public final class Proposer {
         }
     }
 
-    /// A follower's proposal, to be put into the log here if this node leads in the term in which it was sent, and no later one of that
-    /// process has been.
+    /// Handles a proposal that a follower has forwarded. It is queued for the log only if this node
+    /// leads in the term in which it was sent, and no later proposal of the same process has been
+    /// accepted.
     public void forward(ForwardRequest request, Consumer<ForwardReply> callback) {
         boolean accepted;
         Runnable alone = null;
@@ -169,9 +181,13 @@ public final class Proposer {
         }
     }
 
-    /// A command that nobody else is expected to join is sent by the thread that brings it: a hand-over is a tenth of a lone
-    /// writer's latency. With only one entry under way, Ratis' queues have room and its locks are free, so that submitting
-    /// is short. All others are left to the submitter. Caller holds the lock and runs what is returned without it.
+    /// Returns a task that lets the calling thread send a lone command itself, if no other command
+    /// is expected to share its batch. A thread hand-off would account for a tenth of a single
+    /// writer's latency. Submitting is quick in this case: with only one entry in flight, Ratis'
+    /// queues have space and its locks are free.
+    ///
+    /// In all other cases, leaves the work to the submitter and returns null. The caller holds the
+    /// lock, and runs the returned task without it.
     private @Nullable Runnable takeAlone() {
         Runnable alone = commands() == 1 && !isUnderWay() ? takeWork() : null;
         if (alone == null) {
@@ -184,17 +200,19 @@ public final class Proposer {
         return entries.isInFlight() || forwarder.isInFlight();
     }
 
-    /// Whether commands of this node's clients are under way.
+    /// Returns whether commands of this node's clients are in flight.
     private boolean hasOwnUnderWay() {
         return forwarder.isInFlight() || entries.hasOwnInFlight();
     }
 
-    /// Commands that would make the next batch.
+    /// Returns the number of queued commands, local and forwarded, that are available for the next
+    /// batch.
     private int commands() {
         return waiting.size() + entries.forwardedCommands();
     }
 
-    /// What the submitter sends.
+    /// Supplies the submitter thread with the proposer's next batch, and with the time until that
+    /// batch is due.
     private final class Work implements Submitter.Source {
         @Override
         public @Nullable Runnable take() {
@@ -212,16 +230,18 @@ public final class Proposer {
                 return Long.MAX_VALUE;
             }
             boolean leads = raft.isReadyLeader();
-            // Ratis doesn't always announce that a leader is there.
+            // Poll, because Ratis does not always announce that a leader is available.
             return leads || (!forwarder.isInFlight() && forwarder.leader() != null)
                     ? Proposer.this.nanosToWait(leads)
                     : BatchTiming.RETRY_NANOS;
         }
     }
 
-    /// What can be sent now, registered as under way, or null. Caller holds the lock, and this isn't stopped.
+    /// Returns a task for the work that can be sent immediately, and registers that work as in
+    /// flight. Returns null if there is none. The caller holds the lock, and the proposer must not
+    /// be stopped.
     private @Nullable Runnable takeWork() {
-        // Read first: if it is older than this node's leadership, the entry isn't appended.
+        // Read the term first: if it predates this node's leadership, the entry is not appended.
         long term = raft.term();
         boolean leads = raft.isReadyLeader();
         Runnable refusal = entries.refuseBefore(leads ? term : Long.MAX_VALUE);
@@ -242,12 +262,13 @@ public final class Proposer {
                 : null;
     }
 
-    /// How long what is there should wait: for more to come, or for the pause after a failure to be over. Caller holds the lock.
+    /// Returns how long the queued commands should wait, either for more commands or for the retry
+    /// delay after a failure. The caller holds the lock.
     private long nanosToWait(boolean leads) {
         return timing.nanosToWait(leads, commands(), isHurried(), System.nanoTime());
     }
 
-    /// Whether something waits that shouldn't wait for more.
+    /// Returns whether some queued command should not wait for a larger batch.
     boolean isHurried() {
         lock.lock();
         try {
@@ -257,12 +278,14 @@ public final class Proposer {
         }
     }
 
-    /// An entry is about to be applied here. On the applying thread.
+    /// Notifies the followers of a committed entry that is about to be applied on this node. Called
+    /// on the apply thread.
     public void committed(LogPosition position, CommandBatch batch) {
         entries.committed(position, batch);
     }
 
-    /// An entry was applied here. On the applying thread.
+    /// Completes the proposals in an entry that was applied on this node. Called on the apply
+    /// thread.
     public void applied(LogPosition position, CommandBatch batch, List<List<Outcome>> outcomes) {
         List<Forwarded> answered;
         List<Runnable> completed = new ArrayList<>();
@@ -274,7 +297,7 @@ public final class Proposer {
             for (int i = 0; i < batch.getProposalsCount(); i++) {
                 Proposal proposal = batch.getProposals(i);
                 if (isOrigin(proposal.getOrigin())) {
-                    // Null if its callers were told that they can't know.
+                    // Null if its callers were already notified that the outcome is unknown.
                     PendingProposal own = proposals.remove(proposal.getSequence());
                     if (own != null) {
                         forwarder.applied(own);
@@ -293,7 +316,8 @@ public final class Proposer {
         advanced(position);
     }
 
-    /// Tells a proposal's callers, here or, if they are many, on another thread.
+    /// Returns a task that delivers a proposal's outcomes. The task does so directly, or on another
+    /// thread if there are many callers.
     private Runnable completion(long index, PendingProposal own, List<Outcome> outcomes) {
         AllVotersAck held = answers;
         Runnable tell =
@@ -305,18 +329,21 @@ public final class Proposer {
                 : () -> completions.execute(tell);
     }
 
-    /// The applied position moved: an undecided proposal of an earlier term can't come any more.
+    /// Handles an advance of the applied position. Fails the proposals of earlier terms whose
+    /// outcome is unknown, because they can no longer be applied.
     public void advanced(LogPosition position) {
         failProposals(
                 own -> own.undecided && own.term < position.term(), ProposalFailure.LEADER_LOST);
     }
 
-    /// Entries were skipped by a snapshot, perhaps ones that were proposed here.
+    /// Fails all registered proposals after a snapshot was installed, because the entries that it
+    /// skipped may have contained them.
     public void snapshotInstalled() {
         failProposals(own -> true, ProposalFailure.LEADER_LOST);
     }
 
-    /// Another leader: what the last one had is undecided unless it is applied here after all.
+    /// Handles a leader change. The outcome of a proposal sent to the former leader is unknown,
+    /// unless it is later applied on this node.
     public void leaderChanged() {
         lock.lock();
         try {
@@ -327,9 +354,10 @@ public final class Proposer {
         }
     }
 
-    /// Called every few milliseconds while it says so, else now and then: fails what has waited too long.
+    /// Fails the commands whose deadline has passed. Called every few milliseconds while it returns
+    /// true, and less often otherwise.
     ///
-    /// @return whether anything waits
+    /// @return whether any work is still pending
     public boolean tick(long nowNanos) {
         boolean busy;
         List<Pending> late;
@@ -369,7 +397,8 @@ public final class Proposer {
         failed.forEach(own -> completions.execute(() -> own.fail(failure)));
     }
 
-    /// For how long Ratis has refused every entry for want of room, nanoseconds; 0 if it takes them.
+    /// Returns for how many nanoseconds Ratis has refused every entry for lack of capacity; 0 if it
+    /// accepts entries.
     public long refusedNanos(long nowNanos) {
         lock.lock();
         try {
@@ -379,7 +408,8 @@ public final class Proposer {
         }
     }
 
-    /// Fails what waits; what is under way already ends as undecided.
+    /// Stops the proposer and fails all queued commands. Proposals that are already in flight fail
+    /// with an unknown outcome.
     public void stop() {
         List<Pending> left;
         lock.lock();

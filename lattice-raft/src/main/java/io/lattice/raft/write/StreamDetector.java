@@ -2,34 +2,40 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// Tells whether one tenant's commands come as a stream: at times of their own, whoever was answered last.
+/// Detects whether one tenant's commands form a stream: an open-loop workload, in which commands
+/// arrive independently of earlier responses.
 ///
-/// Of clients that come back when they are answered, none comes while a batch is under way that holds the commands of all of them. Of a stream,
-/// commands come then too: as large a part of them as the part of time in which some are under way, which is a third where a batch waits
-/// twice as long as it takes. Clients that take turns in two batches look like a stream until a wait brings them together, and
-/// for a hundred commands more. A tenant with few commands seldom has two at once: it is no stream either.
+/// Closed-loop clients send their next command only after a response, so none of their commands
+/// arrives while a batch that holds all of them is in flight. The commands of a stream do arrive
+/// then. The fraction that does equals the fraction of time in which a batch is in flight, which is
+/// one third if a batch waits twice as long as it takes.
 ///
-/// Not thread-safe: the owner guards it.
+/// Closed-loop clients that alternate in two batches look like a stream until a wait merges them,
+/// and for about a hundred commands afterwards. A tenant with few commands rarely has two at once,
+/// so it does not count as a stream either.
+///
+/// Not thread-safe: the owner must synchronize access.
 final class StreamDetector {
-    /// A command counts for so much less with each one after it.
+    /// The factor by which a command's weight decays with each later command.
     private static final double DECAY = 63.0 / 64;
 
-    /// The least part of a stream's commands that come while others are under way.
+    /// The minimum fraction of a stream's commands that arrive while others are in flight.
     private static final double PART_MIN = 1.0 / 8;
 
-    /// So many that it isn't chance.
+    /// The minimum weighted number of such commands, to rule out chance.
     private static final double COMMANDS_MIN = 4;
 
-    /// After a pause as long as this nothing is known any more: whoever wrote then may not write now.
+    /// The idle time after which the statistics are reset, because the earlier writers may have
+    /// stopped.
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
     private double commands;
     private double early;
     private long lastNanos;
 
-    /// A command came.
+    /// Records the arrival of a command.
     ///
-    /// @param whileUnderWay whether another of the tenant's was under way
+    /// @param whileUnderWay whether another command of the same tenant was in flight
     void came(boolean whileUnderWay, long nowNanos) {
         if (nowNanos - lastNanos > PAUSE_NANOS_MAX) {
             commands = 0;

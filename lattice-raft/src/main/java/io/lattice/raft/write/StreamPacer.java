@@ -2,34 +2,43 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// Lets a leader's entries wait for commands that come as a stream: from many writers at times of their own, whoever was answered last.
-/// [BatchPacer] waits for clients that come back when they were answered, and would never wait for these: whenever an entry is done,
-/// a few are there, and get an entry of their own, for the CPU of one that holds fifty.
+/// Decides how long a leader delays its next log entry to collect the commands of a stream. A
+/// stream is an open-loop workload: many writers send commands independently of earlier responses.
 ///
-/// Writers that come back on their answer leave a mark: none of a tenant's comes while the node has a batch under way that holds them all. Of a
-/// stream, as many come then as in any other time. So commands that came then are counted on each node, and forwarded with
-/// the batch. If their part is at least half of the part of time that entries are under way, it is a stream, and if the
-/// wait brings company at all, the next entry waits twice as long as an entry takes. What comes in its third quarter and
-/// is forwarded by another node is still in time: others are told to wait so long. Half is far from both: it is
-/// nothing or, if clients take turns in two batches, half or all, and then a wait brings them together.
+/// [BatchPacer] waits only for closed-loop clients, which send their next command after a response,
+/// and would never wait for a stream. Whenever an entry completes, a few commands of the stream
+/// would be queued and get their own entry, at the CPU cost of an entry with fifty.
 ///
-/// A batch that is large should go at once: what is fixed of its cost is shared by enough.
+/// The two workloads differ in their early commands, which arrive while the node has a batch of the
+/// same tenant in flight. Closed-loop writers that all share that batch send none, whereas a stream
+/// sends as many then as at any other time. Each node counts its early commands and forwards the
+/// count with its batch.
 ///
-/// Not thread-safe: the owner guards it.
+/// The workload is a stream if the fraction of early commands is at least half the fraction of time
+/// in which entries are in flight. The threshold of one half separates the cases well. Closed-loop
+/// writers produce no early commands, unless they alternate in two batches. In that case half or
+/// all of their commands are early, and a wait merges the two batches.
+///
+/// If the workload is a stream and waiting is expected to collect more commands, the next entry
+/// waits twice as long as an entry takes. Followers are asked to wait for three quarters of that
+/// time, so that their forwarded proposals still arrive in time. A large batch is sent immediately,
+/// because enough commands share its fixed cost.
+///
+/// Not thread-safe: the owner must synchronize access.
 final class StreamPacer {
-    /// Commands among which an entry's fixed cost hardly counts.
+    /// The batch size at which an entry's fixed cost becomes negligible.
     private static final int ENOUGH = 64;
 
-    /// The wait, in times that an entry takes.
+    /// The wait, as a multiple of the time that an entry takes.
     private static final double PATIENCE = 2;
 
-    /// Commands that a wait must bring to be worth it.
+    /// The number of additional commands that a wait must be expected to collect to be worthwhile.
     private static final double COMPANY_MIN = 2;
 
-    /// An entry counts for so much less with each one after it.
+    /// The factor by which an entry's weight decays with each later entry.
     private static final double DECAY = 15.0 / 16;
 
-    /// A pause between two entries counts for no more than this.
+    /// The cap on the interval between two entries that enters the statistics.
     private static final long CYCLE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final long nanosMax;
@@ -45,22 +54,25 @@ final class StreamPacer {
     private long endedNanos;
     private long waitNanos;
 
-    /// @param nanosMax the longest wait; with 0 none waits
+    /// Creates a pacer.
+    ///
+    /// @param nanosMax the longest wait; 0 disables waiting
     StreamPacer(long nanosMax, long nowNanos) {
         this.nanosMax = nanosMax;
         this.beganNanos = nowNanos;
         this.endedNanos = nowNanos - nanosMax;
     }
 
-    /// Whether so many needn't wait for more.
+    /// Returns whether this many commands are enough to be sent without waiting for more.
     static boolean isEnough(int waiting) {
         return waiting >= ENOUGH;
     }
 
-    /// An entry was sent.
+    /// Records that an entry was submitted.
     ///
-    /// @param earlyCommands those that came while the node that took them had others of the same tenant under way, or had any and their tenant
-    ///     has a stream
+    /// @param earlyCommands the number of commands that arrived while the receiving node had
+    ///     commands of the same tenant in flight, or had any commands in flight if their tenant has
+    ///     a stream
     void began(int entryCommands, int earlyCommands, long nowNanos) {
         cycleNanos = DECAY * cycleNanos + Math.min(CYCLE_NANOS_MAX, nowNanos - beganNanos);
         beganNanos = nowNanos;
@@ -69,18 +81,21 @@ final class StreamPacer {
         early = DECAY * early + earlyCommands;
     }
 
-    /// The entry has been applied.
+    /// Records that the entry was applied, and recomputes the wait.
     void ended(long nowNanos) {
         underWayNanos = DECAY * underWayNanos + Math.min(CYCLE_NANOS_MAX, nowNanos - beganNanos);
         endedNanos = nowNanos;
         long patience = Math.min(nanosMax, (long) (PATIENCE * underWayNanos / entries));
         boolean stream = early * cycleNanos >= commands * underWayNanos / 2;
-        // By the rate of those that came early: writers that come back are no company to wait for.
+        // Estimate from the rate of early commands only: closed-loop writers are not worth this
+        // wait.
         boolean company = early * patience >= COMPANY_MIN * underWayNanos;
         waitNanos = stream && company ? patience : 0;
     }
 
-    /// How many of an entry's commands aren't the stream's that it has waited for, by the part of it that the stream has had of late. At least one.
+    /// Estimates how many of an entry's commands come from closed-loop clients rather than from the
+    /// stream that it waited for. The estimate uses the stream's recent fraction of all commands,
+    /// and is at least one.
     int commandsThatComeBack(int entryCommands) {
         if (waitNanos == 0) {
             return entryCommands;
@@ -89,12 +104,14 @@ final class StreamPacer {
         return Math.max(1, (int) Math.round(entryCommands * (1 - part)));
     }
 
-    /// Nanoseconds that an entry that isn't large should still wait, 0 if it should go now.
+    /// Returns how many more nanoseconds a small entry should wait; 0 if it should be sent
+    /// immediately.
     long nanosToWait(long nowNanos) {
         return waitNanos == 0 ? 0 : Math.max(0, endedNanos + waitNanos - nowNanos);
     }
 
-    /// How long, from the end of an entry that holds one, another node should wait before it forwards the next, nanoseconds.
+    /// Returns how many nanoseconds a follower should wait before it forwards its next proposal,
+    /// counting from the end of the entry that contained its last one.
     long nanosForOthers() {
         return waitNanos * 3 / 4;
     }

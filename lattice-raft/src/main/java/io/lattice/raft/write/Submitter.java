@@ -6,11 +6,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The thread that sends a proposer's batches: submitting to Ratis may block, and whoever brings a command mustn't.
+/// Runs the thread that sends a proposer's batches. Submitting to Ratis may block, and the threads
+/// that propose commands must not.
 ///
-/// All but [#start] and the thread itself is called by holders of the proposer's lock.
+/// Callers of all methods except [#start] must hold the proposer's lock. The thread acquires that
+/// lock itself.
 final class Submitter {
-    /// By less than this it isn't worth while to be woken earlier.
+    /// The thread is not woken early if that would gain less than this time.
     private static final long SLACK_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
     private final ReentrantLock lock;
@@ -24,20 +26,24 @@ final class Submitter {
     private long wakesNanos;
     private boolean stopped;
 
-    /// What there is to send. Called with the lock held.
+    /// Supplies the submitter thread with the batches to send. Its methods are called with the
+    /// proposer's lock held.
     interface Source {
-        /// The next thing to send, registered as under way, or null if there is none now. It is run without the lock.
+        /// Returns the next task that sends something, and registers its work as in flight. Returns
+        /// null if nothing can be sent yet. The task is run without the lock.
         @Nullable Runnable take();
 
-        /// Whether something waits, and for nothing that is under way.
+        /// Returns whether work is queued and no batch is in flight.
         boolean isReady();
 
-        /// Nanoseconds until it is worth while to ask for the next thing: 0 if it can be taken, and for ever ([Long#MAX_VALUE]) if it waits
-        /// for something that wakes the thread.
+        /// Returns the nanoseconds until the next task should be requested. Returns 0 if it can be
+        /// taken immediately, and [Long#MAX_VALUE] if it depends on an event that wakes the thread.
         long nanosToNext();
     }
 
-    /// @param lock the proposer's
+    /// Creates the submitter, without starting its thread.
+    ///
+    /// @param lock the proposer's lock
     Submitter(ReentrantLock lock, Source source) {
         this.lock = lock;
         this.work = lock.newCondition();
@@ -45,15 +51,16 @@ final class Submitter {
         this.thread = Thread.ofPlatform().name("lattice-proposer").daemon().unstarted(this::run);
     }
 
-    /// Begins to send.
+    /// Starts the thread.
     ///
-    /// @param died told if the thread dies: nothing would ever be sent again
+    /// @param died called if the thread dies, after which nothing would ever be sent again
     void start(Consumer<Throwable> died) {
         thread.setUncaughtExceptionHandler((_, e) -> died.accept(e));
         thread.start();
     }
 
-    /// Wakes the thread if there is something to do before it wakes by itself: that spares one wake-up for each command that only joins others.
+    /// Wakes the thread only if work is due before it would wake by itself. This saves a wake-up
+    /// for each command that merely joins a waiting batch.
     void wake() {
         if (idle && source.isReady() && isSooner(source.nanosToNext())) {
             work.signal();
@@ -67,7 +74,8 @@ final class Submitter {
                         && System.nanoTime() + nanos - wakesNanos < -SLACK_NANOS);
     }
 
-    /// Wakes the thread, since what it can do may have changed altogether.
+    /// Wakes the thread unconditionally, because the work that it can do may have changed
+    /// completely.
     void wakeAnyway() {
         work.signal();
     }
@@ -97,7 +105,7 @@ final class Submitter {
         }
     }
 
-    /// The next thing to send, or null once stopped.
+    /// Waits for the next task and returns it, or returns null once the submitter is stopped.
     private @Nullable Runnable await() throws InterruptedException {
         while (!stopped) {
             Runnable next = source.take();

@@ -5,11 +5,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/// The sets of voters of which each needs a majority.
+/// The voters of a Raft group. During a joint configuration there are two sets, and a quorum needs
+/// a majority of each.
 ///
-/// @param previous empty but for a joint configuration
+/// @param previous the voters of the old configuration; empty except during a joint configuration
 public record Voters(List<String> current, List<String> previous) {
-    /// Each voter once, in a set of the caller's own.
+    /// Returns all voters without duplicates, in a fresh set that the caller may modify.
     public Set<String> all() {
         Set<String> all = new LinkedHashSet<>(current);
         all.addAll(previous);

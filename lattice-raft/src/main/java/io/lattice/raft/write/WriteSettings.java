@@ -2,15 +2,17 @@ package io.lattice.raft.write;
 
 import java.time.Duration;
 
-/// How mutations become log entries.
+/// The timeouts and limits for queueing mutations and batching them into Raft log entries.
 ///
 /// @param requestTimeout how long a request may wait for consensus
-/// @param batchCommandsMax commands in one log entry
-/// @param batchBytesMax encoded commands in one log entry, bytes; a single larger command still gets an entry of
-///     its own
-/// @param batchWaitMax how long a batch of a steady stream may wait for more; 0 for not at all
-/// @param queueCommandsMax commands that may wait before further ones are refused
-/// @param queueBytesMax encoded bytes that may wait before further ones are refused
+/// @param batchCommandsMax the maximum number of commands in one log entry
+/// @param batchBytesMax the maximum size in bytes of the encoded commands in one log entry; a
+///     single larger command still gets an entry of its own
+/// @param batchWaitMax how long a batch may wait for more commands of a steady stream; 0 disables
+///     this wait
+/// @param queueCommandsMax the number of queued commands at which further ones are refused
+/// @param queueBytesMax the encoded size in bytes of the queued commands at which further ones are
+///     refused
 public record WriteSettings(
         Duration requestTimeout,
         int batchCommandsMax,

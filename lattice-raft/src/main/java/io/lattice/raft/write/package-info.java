@@ -1,4 +1,6 @@
-/// How mutations become log entries: what waits, what is under way, and when the next entry is worth its cost. Knows no Ratis.
+/// Turns mutations into Raft log entries. It queues commands, tracks the proposals in flight, and
+/// decides when the next batch is worth the cost of an entry. This package does not depend on
+/// Ratis.
 @NullMarked
 package io.lattice.raft.write;
 
