@@ -29,12 +29,16 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// What a node answers for a group that it isn't in, or not yet.
+/// Handles requests from other nodes for a Raft group that this node is not a member of, or has not
+/// opened yet. It responds to probes with what this node knows about the founding of the group.
+/// Every other request gets a refusal or an empty response.
 ///
-/// @param group null if none was named
-/// @param foundingVoters with which it would found the group now; none if it wouldn't
-/// @param addressOf the Raft address that it has for a voter, null if it has none
-/// @param restored names the restored state that the group begins or has begun with here; empty if there is none
+/// @param group the group's id, or null if the request named none
+/// @param foundingVoters supplies the voters with which this node would found the group; empty if
+///     it would not found it
+/// @param addressOf returns the Raft address that this node has for a voter, or null if it has none
+/// @param restored identifies the restored state from which the group starts, or has started, on
+///     this node; empty if there is none
 record AbsentGroup(
         NodeSettings settings,
         RaftIdentity identity,
@@ -53,7 +57,7 @@ record AbsentGroup(
 
     @Override
     public void committed(Committed told) {
-        // It has no log that could say so.
+        // This node has no open log in which the entry could be committed.
     }
 
     @Override
@@ -79,8 +83,8 @@ record AbsentGroup(
         }
         List<String> founders = identity.founders().of(group);
         List<String> voters = foundingVoters.get();
-        // A log without founders was joined, and a group that is being founded has written its
-        // founders before.
+        // A log without founders belongs to a group that this node joined. A node that founds a
+        // group records the founders before it creates the log.
         return reply.setFormed(!founders.isEmpty() || identity.founders().isLogMade(group))
                 .addAllFounders(founders)
                 .addAllVoters(voters)

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Passes on what the state machine reports.
+/// Receives the events of one Raft group's state machine and forwards them to the write path, the
+/// read path and the log's fsync policy. It also measures apply latency and counts leader changes.
 final class ApplyEvents implements ApplyListener {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyEvents.class);
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
@@ -37,10 +38,12 @@ final class ApplyEvents implements ApplyListener {
     private volatile @Nullable String lastLeader;
     private long beganNanos; // the updater's
 
-    /// The updater, once it has applied something.
+    /// The id of the apply thread, or -1 until that thread has applied an entry.
     private volatile long applyThread = -1;
 
-    /// @param group the name that people know
+    /// Creates the event listener of one group.
+    ///
+    /// @param group the group's human-readable name
     ApplyEvents(
             String group,
             Proposer proposer,
@@ -56,13 +59,14 @@ final class ApplyEvents implements ApplyListener {
         this.fatal = fatal;
     }
 
-    /// How long entries took to be applied, up to being visible to readers and watchers.
+    /// Returns the histogram of the time from the start of applying an entry until it is visible to
+    /// readers and watchers.
     DurationHistogram durations() {
         return durations;
     }
 
-    /// How long the thread that applies has worked so far, milliseconds: an entry that takes long isn't stuck as long as this
-    /// grows.
+    /// Returns the CPU time that the apply thread has used, in milliseconds. A slow entry does not
+    /// count as stuck while this value grows.
     long workedMs() {
         long thread = applyThread;
         return thread < 0
@@ -70,7 +74,7 @@ final class ApplyEvents implements ApplyListener {
                 : TimeUnit.NANOSECONDS.toMillis(Math.max(0, THREADS.getThreadCpuTime(thread)));
     }
 
-    /// Leaders that took the place of another one, as far as this node heard.
+    /// Returns how often this node has seen one leader replaced by another.
     long leaderChanges() {
         return Math.max(0, leaders.get() - 1);
     }
@@ -108,7 +112,7 @@ final class ApplyEvents implements ApplyListener {
 
     @Override
     public void leaderChanged(@Nullable String leaderNodeId) {
-        // Ratis tells one at a time, under its lock.
+        // Ratis reports leader changes one at a time, under its lock.
         boolean another = leaderNodeId != null && !leaderNodeId.equals(lastLeader);
         if (another) {
             lastLeader = leaderNodeId;

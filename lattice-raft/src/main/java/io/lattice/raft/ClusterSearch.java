@@ -16,36 +16,39 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds out what a cluster is called, given the addresses of some of its members. As in etcd, a member
-/// counts by its address, whatever name the caller knows it by.
+/// Discovers the name of a cluster by probing the addresses of some of its members. As in etcd, a
+/// member is identified by its address, regardless of the name that the caller has for it.
 public final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
 
     private static final long PAUSE_MS = 100;
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /// So long others have after the first answer: it may be of a node that doesn't know, or of another cluster.
+    /// How long the search waits for the other nodes after the first response. That response may
+    /// come from a node that does not know the name, or from another cluster.
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /// By node, as far as they have answered; empty where a node's version doesn't say.
+    /// The cluster name that each node has reported so far. It is empty if the node's version does
+    /// not report one.
     private final Map<String, String> names = new ConcurrentHashMap<>();
 
-    /// The ids of the nodes that have answered.
+    /// The ids of the nodes that have responded.
     private final Set<String> nodeIds = ConcurrentHashMap.newKeySet();
 
-    /// The result of a search.
+    /// The result of a search for a cluster's name.
     ///
     /// @param cluster the cluster's name
-    /// @param nodeIds the ids of the nodes that have answered
+    /// @param nodeIds the ids of the nodes that have responded
     public record Found(String cluster, Set<String> nodeIds) {}
 
     private ClusterSearch() {}
 
-    /// Asks nodes until it is clear. Waits for as long as none answers.
+    /// Probes the nodes until the cluster's name is known. Blocks for as long as no node responds.
     ///
-    /// @param self who asks
-    /// @param expected counts if any node confirms it, or none says another name
-    /// @param tls null for plain text
+    /// @param self the id under which this node sends the probes
+    /// @param expected the name to return if any node confirms it, or if no node reports another
+    ///     name
+    /// @param tls the TLS settings, or null for plain text
     public static Found run(
             String self,
             String expected,

@@ -6,21 +6,22 @@ import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.util.List;
 
-/// What is left to do when the majority of a cluster is lost for good.
+/// Recovers from the permanent loss of a quorum by making this node the only voter of its Raft
+/// groups, like etcd's `--force-new-cluster`.
 public final class ForcedCluster {
     private ForcedCluster() {}
 
-    /// Work that is done when it is certain that the cluster will be forced.
+    /// A callback that runs once it is certain that the single-voter cluster will be forced.
     @FunctionalInterface
     public interface Preparation {
         /// Runs before any log or store is changed.
         void run() throws IOException;
     }
 
-    /// Makes this node the only voter of what its directories hold; others can join it. Call it before a
-    /// [RaftHost] is started.
+    /// Makes this node the only voter of the groups stored in its directories. Other nodes can join
+    /// it afterwards. Call this method before a [RaftHost] is started.
     ///
-    /// @param groups all groups in which this node has a place
+    /// @param groups all groups that this node belongs to
     /// @throws IOException if a directory can't be used
     public static void make(
             RaftSettings settings, List<GroupSettings> groups, Preparation preparation)

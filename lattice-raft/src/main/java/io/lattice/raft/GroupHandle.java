@@ -30,8 +30,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What serves clients uses of one Raft group: the ways to write and to read, the state, and who is in it. Its life is its
-/// [GroupMember]'s. The parts that it hands out are thread-safe, and so is this.
+/// Gives the client-facing services access to one Raft group: its write path, its read path, its
+/// state and its membership.
+///
+/// A handle lives as long as its [GroupMember]. The handle and all objects that it returns are
+/// thread-safe.
 public final class GroupHandle {
     private static final Logger LOG = LoggerFactory.getLogger(GroupHandle.class);
 
@@ -49,8 +52,11 @@ public final class GroupHandle {
             (_, callback) -> callback.accept(LeaseRenewer.UNDECIDED);
     private volatile DataHasher hasher = (_, callback) -> callback.accept(DataHasher.UNKNOWN);
 
-    /// @param peers reaches the group's members by their identities
-    /// @param schemes null if this node has no certificates for its peers
+    /// Creates the handle of one group.
+    ///
+    /// @param peers sends requests to the group's members, addressed by Raft identity
+    /// @param schemes decides which peers are dialled with TLS; null if this node has no peer
+    ///     certificates
     GroupHandle(
             RaftView view,
             Proposer proposer,
@@ -78,7 +84,7 @@ public final class GroupHandle {
         return readIndex;
     }
 
-    /// Returns the requests that this member can send to the others.
+    /// Returns the sender of this member's requests to the other members.
     public PeerQueries peers() {
         return peers;
     }
@@ -87,12 +93,14 @@ public final class GroupHandle {
         return view;
     }
 
-    /// The state to read from; ask for each read, since a snapshot from the leader replaces it.
+    /// Returns the state store to read from. Call this method for each read, because a snapshot
+    /// from the leader replaces the store.
     public StateStore store() {
         return stateMachine.store();
     }
 
-    /// Whether a state that is read is still the one to read. Otherwise it is to be closed, which waits for its readers.
+    /// Returns whether a store that the caller is reading is still the current one. If it is not,
+    /// the store is due to be closed, and closing it waits for its readers.
     public boolean isCurrent(StateStore read) {
         try {
             return store() == read;
@@ -101,45 +109,49 @@ public final class GroupHandle {
         }
     }
 
-    /// The newest users and roles of a keyspace that are known here, also while there is no state to read from.
+    /// Returns the latest users and roles that this node knows for a keyspace (one etcd key space
+    /// within the group). Works even while the state store is unavailable.
     public AuthState auth(int keyspace) {
         return stateMachine.auth(keyspace);
     }
 
-    /// Has a listener hear which tokens the log gives and takes back from now on.
+    /// Registers a callback for the auth tokens that later log entries issue and revoke.
     public void tellOfTokens(TokenListener listener) {
         stateMachine.tellOfTokens(listener);
     }
 
-    /// Has what a keyspace has deleted and compacted leave this node's disk. May take long.
+    /// Frees the disk space on this node that a keyspace's deleted and compacted data occupies. May
+    /// take a long time.
     public void reclaim(int keyspace) throws IOException {
         stateMachine.reclaim(keyspace);
     }
 
-    /// Where the changes of the state can be watched.
+    /// Returns the hub through which watchers receive changes of the state.
     public WatchHub watches() {
         return stateMachine.watches();
     }
 
-    /// What is measured here.
+    /// Returns this member's Raft metrics.
     public RaftMetrics metrics() {
         return metrics;
     }
 
-    /// Hands leadership to another node.
+    /// Transfers leadership to another node.
     ///
-    /// @param raftId the identity of the node to lead, as in [#members]
-    /// @return whether it leads now; fails with the reason why it can't
+    /// @param raftId the Raft identity of the intended leader, as in [#members]
+    /// @return a future of whether that node has become the leader; it fails with the reason if the
+    ///     transfer is impossible
     public CompletableFuture<Boolean> transferLeadership(String raftId) {
         return leadership.transfer(raftId);
     }
 
-    /// Has the responses to commands carry these headers; before the first one is proposed for a client.
+    /// Sets the headers that responses to commands carry. Call this method before the first command
+    /// is proposed for a client.
     public void answerWith(ResponseHeaders headers) {
         stateMachine.answerWith(headers);
     }
 
-    /// Has leases renewed that other nodes ask for.
+    /// Sets the handler for lease renewals that other nodes request.
     public void renewBy(LeaseRenewer leaseRenewer) {
         renewer = leaseRenewer;
     }
@@ -148,7 +160,7 @@ public final class GroupHandle {
         return renewer;
     }
 
-    /// Has other members told what this node's data hashes to.
+    /// Sets the handler for other members' requests for the hash of this node's data.
     public void hashBy(DataHasher dataHasher) {
         hasher = dataHasher;
     }
@@ -157,25 +169,27 @@ public final class GroupHandle {
         return hasher;
     }
 
-    /// Hands leadership to the best follower if this node leads.
+    /// Transfers leadership to the best follower if this node is the leader.
     public void giveUpLeadership() {
         var _ = leadership.leave();
     }
 
-    /// A control plane's manifest names the members, whatever they agreed on before there was one.
+    /// Makes the control plane's manifest (its declaration of the cluster's layout) define the
+    /// members. Any member list that the members agreed on earlier is ignored.
     void followManifest() {
         named = true;
     }
 
-    /// Who the members are by their own agreement.
+    /// The member list that the group's members have agreed on through the Raft log.
     ///
-    /// @param index of the last log entry that counts in it
+    /// @param index the index of the last log entry that the list reflects
     public record Agreement(AgreedMembers members, long index) {
         static final Agreement NONE = new Agreement(AgreedMembers.NONE, -1);
     }
 
-    /// Who the members are by their own agreement, as far as this node has heard. While a snapshot is taken up: before that. None if a
-    /// manifest names them.
+    /// Returns the agreed member list as far as this node has applied it. While a snapshot is being
+    /// installed, returns the list that was last read before it. The list is empty if a control
+    /// plane's manifest defines the members.
     public Agreement agreement() {
         if (named) {
             return Agreement.NONE;
@@ -193,7 +207,7 @@ public final class GroupHandle {
         return (schemes != null && schemes.usesTls(address) ? "https://" : "http://") + address;
     }
 
-    /// Has the members dialled as their agreed peer URLs say.
+    /// Updates how the members are dialled, with or without TLS, from their agreed peer URLs.
     void learnPeerUrls() {
         if (schemes != null && schemes.followsUrls()) {
             AgreedMembers members = agreedMembers();
@@ -207,13 +221,13 @@ public final class GroupHandle {
         }
     }
 
-    /// The members of the [#agreement].
+    /// Returns the members of the [#agreement].
     public AgreedMembers agreedMembers() {
         return agreement().members();
     }
 
-    /// Returns the log index of the current configuration if that is committed and names an identity as a
-    /// voter.
+    /// Returns the log index of the current configuration if it is committed and lists the Raft
+    /// identity as a voter. Returns empty otherwise.
     public OptionalLong voterAt(String raftId) {
         RaftConfiguration configuration = view.configuration();
         return view.isInForce(configuration)
@@ -222,8 +236,8 @@ public final class GroupHandle {
                 : OptionalLong.empty();
     }
 
-    /// Returns the current members, voters first. A node that fetches the data after it lost its disk is
-    /// listed once, under its former identity.
+    /// Returns the current members, voters first. A node that is refetching the data after it lost
+    /// its disk is listed once, under its former Raft identity.
     public List<Member> members() {
         MemberSet members = MemberSet.of(view.configuration());
         return Stream.of(false, true)
@@ -235,24 +249,28 @@ public final class GroupHandle {
                 .toList();
     }
 
-    /// A member.
+    /// A member of the group's Raft configuration.
     ///
-    /// @param raftId its identity: node id, a tilde and what tells it from former nodes of that id
-    /// @param address of its Raft port
-    /// @param listener whether it has the data and doesn't vote
+    /// @param raftId the member's Raft identity: its node id, a tilde, and a suffix that
+    ///     distinguishes it from earlier nodes with that id
+    /// @param address the address of the member's Raft port
+    /// @param listener whether the member is a listener, Ratis' term for a learner: it replicates
+    ///     the data but does not vote
     public record Member(String raftId, String address, boolean listener) {
         public String nodeId() {
             return nodeOf(raftId);
         }
 
-        /// Whether it has come to be a member that nobody was yet. One that is another member, or was removed, hasn't, though Raft may
-        /// still have it at that address.
+        /// Returns whether this Raft member fills a vacant entry of the agreed member list, that
+        /// is, an entry that was added but that no node has claimed yet. Returns false for a node
+        /// that already is another member or that was removed, even if Raft still lists it at that
+        /// address.
         public boolean takes(ClusterMember vacant, AgreedMembers members) {
             return members.ofNode(nodeId()).isEmpty()
                     && members.vacantFor(raftId, address).filter(vacant::equals).isPresent();
         }
 
-        /// The node id in an identity.
+        /// Returns the node id that a Raft identity contains.
         public static String nodeOf(String raftId) {
             return RaftId.parse(raftId).node();
         }

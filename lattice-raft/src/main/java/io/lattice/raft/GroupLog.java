@@ -20,8 +20,11 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// A group's log on this node's disk, as far as Ratis doesn't care for it: it is mended before Ratis opens it, synced as the group's
-/// durability wants, and noted beside it is what it must hold. If it may lack what it held, this node doesn't vote yet. Thread-safe.
+/// Manages the aspects of a Raft group's on-disk log that Ratis does not handle. Thread-safe.
+///
+/// It repairs the log before Ratis opens it, fsyncs it as the group's durability setting requires,
+/// and records next to it the index up to which it must be intact. If the log may have lost
+/// entries, it keeps this node from voting until that is safe.
 final class GroupLog {
     private final RaftFolders folders;
     private final LogExtent found;
@@ -31,16 +34,17 @@ final class GroupLog {
     private final VoterNode voter;
     private final RecoveringVoter recovery;
 
-    /// Whether this identity has given up its log, and the new log hasn't reached its return yet.
+    /// Whether this Raft identity has discarded its log, and the replacement log has not yet
+    /// reached the entry that added this node back.
     private final BooleanSupplier emptied;
 
     private final RaftView view;
     private final BiConsumer<String, Throwable> fatal;
 
-    /// Reads and, where a crash left it half written, mends the log.
+    /// Reads the log, and repairs it if a crash left it partly written.
     ///
-    /// @param maySyncLater whether this node may confirm entries before it has synced them
-    /// @param process random for each process
+    /// @param maySyncLater whether this node may acknowledge entries before it has fsynced them
+    /// @param process a random number that identifies this process
     /// @throws IOException if a directory can't be used
     GroupLog(
             RaftHost.HostContext host,
@@ -80,12 +84,12 @@ final class GroupLog {
         return folders;
     }
 
-    /// What it held when this process began.
+    /// Returns the range of entries that the log held when this process opened it.
     LogExtent found() {
         return found;
     }
 
-    /// Whether there was a log, empty or not.
+    /// Returns whether a log existed, even an empty one.
     boolean wasPresent() {
         return present;
     }
@@ -94,29 +98,30 @@ final class GroupLog {
         return syncs;
     }
 
-    /// Where it ends; null while it grows.
+    /// Returns the end of the log, or null while data from a leader is being stored.
     @Nullable LogEnd end() {
         return voter.end();
     }
 
-    /// Whether this node may help to elect a candidate.
+    /// Returns whether this node may help to elect a candidate.
     ///
-    /// @param term of the last entry in the candidate's log
-    /// @param index of that entry
+    /// @param term the term of the last entry in the candidate's log
+    /// @param index the index of that entry
     boolean maySupport(long term, long index) {
         return !emptied.getAsBoolean() && recovery.maySupport(term, index);
     }
 
-    /// Called by the Raft ticker while the group is open.
+    /// Runs the log's periodic work. The Raft ticker calls this while the group is open.
     ///
-    /// @param applied last entry that is applied here
+    /// @param applied the index of the last entry that this node has applied
     void tick(long nowNanos, long applied) {
         known.advance(nowNanos, syncs.onDisk(applied));
         syncs.tick(nowNanos);
         recovery.tick(nowNanos);
     }
 
-    /// Touches its files no more. Ratis is done with the group, if it ever had it.
+    /// Stops all access to the log's files. Ratis must have closed the group, or never have opened
+    /// it.
     void close() {
         known.close();
         if (view.isOpen() && view.isClosed()) {

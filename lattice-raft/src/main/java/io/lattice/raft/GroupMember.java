@@ -47,11 +47,13 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
-/// This process' member of one Raft group, from its files on: how it comes into the group, is looked after, and leaves or closes.
-/// Made, ticked and closed by a [RaftHost]; what serves clients uses its [#handle()]. Thread-safe.
+/// This process's member of one Raft group. It owns the member's files and components, and manages
+/// its life cycle: founding or joining the group, periodic checks, and leaving or closing. A
+/// [RaftHost] creates, ticks and closes it. The client-facing services use its [#handle()].
+/// Thread-safe.
 ///
-/// All parts are there before Ratis opens the group; the [RaftView] tells them when it has. Whatever must end the process is reported
-/// to the host, which doesn't return to normal operation.
+/// All components exist before Ratis opens the group, and they learn from the [RaftView] when it
+/// has. Fatal errors are reported to the host, which does not resume normal operation afterwards.
 public final class GroupMember {
     /// How often the agreed peer URLs are read. The node needs them before it can serve.
     private static final long PEER_URLS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -82,7 +84,7 @@ public final class GroupMember {
     /// Used by the ticker only.
     private long peerUrlsNanos = System.nanoTime() - PEER_URLS_NANOS;
 
-    /// Reads and, where a crash left it half written, mends the group's log.
+    /// Reads the group's log, and repairs it if a crash left it partly written.
     ///
     /// @throws IOException if a directory can't be used
     GroupMember(RaftHost.HostContext host, GroupSettings group) throws IOException {
@@ -224,7 +226,7 @@ public final class GroupMember {
                 () -> isOpen() ? host.load().get() : LoadReply.getDefaultInstance());
     }
 
-    /// What this node says of its log.
+    /// Returns the probe response that describes this node's log.
     private ProbeReply formed() {
         LogEnd end = log.end();
         ProbeReply.Builder formed =
@@ -233,8 +235,9 @@ public final class GroupMember {
         return (end == null ? formed : formed.setEnd(end)).build();
     }
 
-    /// Whether this node may confirm entries before it has synced them. Not as the leader while somebody without a vote has the data: what that
-    /// applies must be on a voter's disk, since only voters are asked for what others have lost.
+    /// Returns whether this node may acknowledge entries before it has fsynced them. A leader may
+    /// not while the group has a listener (a learner). Whatever a listener applies must be on a
+    /// voter's disk, because lost entries are recovered from voters only.
     private boolean maySyncLater() {
         return group.durability() == Durability.ASYNC
                 && (!view.leads() || view.listeners().isEmpty());
@@ -244,23 +247,25 @@ public final class GroupMember {
         return log;
     }
 
-    /// What serves clients uses of the group.
+    /// Returns the handle through which the client-facing services use the group.
     public GroupHandle handle() {
         return handle;
     }
 
-    /// Returns the cluster id that this group's clients see, or 0 if that follows from the cluster's name.
+    /// Returns the cluster id that this group's clients see, or 0 if the id is derived from the
+    /// cluster's name.
     public long publicId() {
         return host.identity().founders().publicId(group.id());
     }
 
-    /// Opens the group and, on the first start, founds or joins it. Returns when this node is a member;
-    /// the group may not have a leader yet.
+    /// Opens the group and, on the first start, founds or joins it. Returns when this node is a
+    /// member. The group may not have a leader yet.
     ///
-    /// A node that was removed while it was away does not know that from its log. So it asks first, and
-    /// puts its log and store aside if a leader confirms it.
+    /// A node that was removed while it was down cannot learn that from its log. It therefore asks
+    /// the other members first, and moves its log and store aside if a leader confirms the removal.
     ///
-    /// @return false if this node turned out to be no member, so that the group has to be opened again
+    /// @return false if this node turned out not to be a member, so that the group has to be opened
+    ///     again
     boolean open() throws IOException, InterruptedException {
         if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty()) && giveUpIfGone()) {
             return false;
@@ -271,15 +276,16 @@ public final class GroupMember {
             opening.join(view);
             return true;
         }
-        // Without history it has founded the log, perhaps while others founded one without it.
+        // A node without history has founded the group itself, perhaps while other nodes founded it
+        // without this one.
         return opening.awaitUnlessGone(
                 () -> view.isMember() && (view.hasHistory() || view.leader() != null));
     }
 
-    /// Opens the log that this node has of a group in which it is no longer wanted. It neither joins nor
-    /// waits for a leader.
+    /// Opens this node's log of a group from which the node is to be removed. Neither joins the
+    /// group nor waits for a leader.
     ///
-    /// @return false if it has no log, or is out of the group already
+    /// @return false if this node has no log, or has already been removed
     boolean openToLeave() throws IOException, InterruptedException {
         if (!log.wasPresent() || giveUpIfGone()) {
             return false;
@@ -289,8 +295,8 @@ public final class GroupMember {
         return !view.voters().current().isEmpty();
     }
 
-    /// Puts log and store aside if a leader confirms that this node is out of the group, and returns
-    /// whether it did.
+    /// Moves the log and the store aside if a leader confirms that this node has been removed, and
+    /// returns whether it did.
     private boolean giveUpIfGone() throws IOException, InterruptedException {
 
         OptionalLong goneFrom = opening.goneFrom();
@@ -321,19 +327,22 @@ public final class GroupMember {
         }
     }
 
-    /// What stops closes the group, and expects that.
+    /// Throws if the node is stopping. The stopping thread closes the group and expects it to
+    /// close.
     private void requireNotStopping() throws InterruptedException {
         if (stopping) {
             throw new InterruptedException("stopping");
         }
     }
 
-    /// Whether Ratis has closed the group, so that all that it has is on disk, or never had it.
+    /// Returns whether Ratis has closed the group, so that all its data is on disk, or never opened
+    /// it.
     boolean isFullyClosed() {
         return view.isOpen() ? view.isClosed() : !opening.wasGiven();
     }
 
-    /// The Raft address of a member or of a node that asks to be one, null if there is no such node.
+    /// Returns the Raft address of a member or of a node that has asked to join, or null if there
+    /// is no such node.
     @Nullable String addressOf(String raftId) {
         if (!view.isOpen()) {
             return null;
@@ -342,7 +351,8 @@ public final class GroupMember {
         return address == null ? membership.addressOf(raftId) : address;
     }
 
-    /// Looks for what has waited too long, and returns whether something waits.
+    /// Checks for timeouts and runs the periodic checks. Returns whether any request is still
+    /// waiting.
     boolean tick(long now) {
         if (stopping || !view.isOpen()) {
             return false;
@@ -376,73 +386,77 @@ public final class GroupMember {
         }
     }
 
-    /// Whether this node leads the group.
+    /// Returns whether this node is the group's leader and is ready to serve.
     boolean leads() {
         return !stopping && view.isReadyLeader();
     }
 
-    /// The group as one that this node leads.
+    /// Returns the view of this group that leader balancing uses while this node leads it.
     LedGroup led() {
         return led;
     }
 
-    /// Whether this node has lately given up the group's leadership because it couldn't do its work.
+    /// Returns whether this node recently gave up the group's leadership because it could not do
+    /// its work.
     boolean wasRelieved() {
         return leadership.wasRelieved();
     }
 
-    /// Hands over leadership before this node stops; never fails.
+    /// Transfers leadership before this node stops. The future never fails.
     CompletableFuture<Boolean> handOver() {
         return leadership.leave();
     }
 
-    /// Takes one step towards the wanted members if this node leads.
+    /// Takes one step towards the desired membership if this node is the leader.
     ///
-    /// @param voters node ids
-    /// @param listeners node ids
-    /// @param awaitAllVoters whether a voter keeps its vote until all wanted voters have theirs and keep
-    ///     up. Otherwise a majority of the remaining voters is enough
+    /// @param voters the node ids of the desired voters
+    /// @param listeners the node ids of the desired listeners (learners)
+    /// @param awaitAllVoters whether a voter keeps its vote until all desired voters have theirs
+    ///     and are caught up. Otherwise a majority of the remaining voters is enough
     public void reconcile(
             Collection<String> voters, Collection<String> listeners, boolean awaitAllVoters) {
         membership.reconcile(voters, listeners, awaitAllVoters);
     }
 
-    /// If this node leads, has all members be reached where they are to be.
+    /// Updates the members' addresses in the Raft configuration if this node is the leader.
     ///
     /// @param addresses "host:port" by node id
     public void readdress(Map<String, String> addresses) {
         membership.readdress(addresses);
     }
 
-    /// Asks the voters whether this node is out of the group for good. Only a leader that proves to be one says so.
+    /// Asks the voters whether this node has been permanently removed from the group. Only a leader
+    /// that has confirmed its leadership reports a removal.
     ///
-    /// @param wanted whether this node wants to be
-    /// @param gone gets the leader's reply if so, on any thread, perhaps more than once
+    /// @param wanted whether this node wants to be removed
+    /// @param gone receives the leader's response if the node has been removed; runs on any thread,
+    ///     possibly more than once
     public void askWhetherGone(boolean wanted, Consumer<LeaveReply> gone) {
         leaving.ask(view.voters().current(), wanted, gone);
     }
 
-    /// Puts what this node has of the group aside. It must be closed.
+    /// Moves this node's files of the group aside. The group must be closed.
     List<Path> putAside() throws IOException {
         return leaving.putAside(group);
     }
 
-    /// The group as this node is to have it.
+    /// Returns the settings that this node currently has for the group.
     GroupSettings group() {
         return group;
     }
 
-    /// When writes are acknowledged now.
+    /// Returns the current durability setting, which decides when writes are acknowledged.
     public Durability durability() {
         return group.durability();
     }
 
-    /// Goes by other settings from now on, for who may join and when writes are acknowledged.
+    /// Replaces the settings that decide which nodes may join and when writes are acknowledged.
     void configure(GroupSettings changed) {
         group = changed;
     }
 
-    /// Whether Ratis has the group and its log is known of on disk, so that others may ask for votes.
+    /// Returns whether other nodes may request votes. They may once Ratis has opened the group and
+    /// the existence of its log is recorded on disk.
     boolean isOpen() {
         return answering;
     }
@@ -455,17 +469,17 @@ public final class GroupMember {
         return appenders;
     }
 
-    /// The leader's log has grown here, on disk.
+    /// Reports that this node has written more of the leader's log to disk.
     void stored() {
         calls.stored();
     }
 
-    /// What other nodes are answered now.
+    /// Returns the current handler for requests from other nodes.
     PeerServer.Handler services() {
         return view.isOpen() ? services : absent;
     }
 
-    /// Takes no new requests, before consensus stops.
+    /// Stops accepting requests. Called before consensus stops.
     synchronized void beginStop() {
         stopping = true;
         answering = false;
@@ -474,13 +488,13 @@ public final class GroupMember {
         handle.proposer().stop();
     }
 
-    /// Ends what is left when consensus has stopped.
+    /// Releases the remaining resources after consensus has stopped.
     void endStop() {
         leadership.close();
         log.close();
     }
 
-    /// Closes this group alone; its files stay as they are.
+    /// Closes only this group. Its files are left unchanged.
     void close() throws IOException {
         beginStop();
         try {

@@ -36,7 +36,7 @@ public final class PeerQueries {
         this.members = members;
     }
 
-    /// Asks the leader to renew leases, with those that other nodes ask for.
+    /// Asks the leader to renew leases, together with the renewals that other nodes request.
     ///
     /// @param callback runs once, on any thread
     public void askToRenew(RenewRequest request, Consumer<RenewReply> callback) {
@@ -56,9 +56,10 @@ public final class PeerQueries {
                                         : LeaseRenewer.UNDECIDED));
     }
 
-    /// Asks another member for the hash of a part of its data. One of a version that doesn't know the question can't tell.
+    /// Asks another member for the hash of a part of its data. A member whose version does not
+    /// support the request yields an unknown hash.
     ///
-    /// @param raftId its identity, as in [GroupHandle#members]
+    /// @param raftId the member's Raft identity, as in [GroupHandle#members]
     /// @param callback runs once, on any thread
     public void askForHash(String raftId, HashRequest request, Consumer<HashReply> callback) {
         peers.send(
@@ -71,9 +72,9 @@ public final class PeerQueries {
                                         : DataHasher.UNKNOWN));
     }
 
-    /// Measures how long the other members take to answer.
+    /// Measures the round-trip time to each of the other members.
     ///
-    /// @param asked identities that are left out; those that are asked join them
+    /// @param asked the Raft identities to skip; this method adds the members that it contacts
     public void measureRoundTrips(Set<String> asked) {
         for (Member member : members.get()) {
             if (!member.raftId().equals(view.raftId()) && asked.add(member.raftId())) {
@@ -94,9 +95,10 @@ public final class PeerQueries {
 
     /// Asks members whether they have the group open.
     ///
-    /// @param raftIds their identities
-    /// @param timeoutNanos who hasn't answered by then doesn't
-    /// @return those that answered, this node included if it is among them; never fails
+    /// @param raftIds the members' Raft identities
+    /// @param timeoutNanos the time after which a silent member counts as not responding
+    /// @return a future of the members that responded, including this node if it is in `raftIds`;
+    ///     never fails
     public CompletableFuture<Set<String>> answering(Collection<String> raftIds, long timeoutNanos) {
         Set<String> answered = ConcurrentHashMap.newKeySet();
         List<CompletableFuture<Void>> all = new ArrayList<>();
@@ -122,19 +124,20 @@ public final class PeerQueries {
                 .thenApply(_ -> Set.copyOf(answered));
     }
 
-    /// Whether a majority of the voters answers.
+    /// Checks whether a majority of the voters responds.
     ///
-    /// @param timeoutNanos who hasn't answered by then doesn't
-    /// @return never fails
+    /// @param timeoutNanos the time after which a silent voter counts as not responding
+    /// @return a future that never fails
     public CompletableFuture<Boolean> hasMajority(long timeoutNanos) {
         Voters voters = view.voters();
         return answering(voters.all(), timeoutNanos).thenApply(voters::isMajority);
     }
 
-    /// Whether a member doesn't answer and the others are a majority of the voters without it: stopping it changes nothing.
+    /// Checks whether a member can be stopped without any effect: it does not respond, and a
+    /// majority of the voters responds without it.
     ///
-    /// @param timeoutNanos who hasn't answered by then doesn't
-    /// @return never fails
+    /// @param timeoutNanos the time after which a silent member counts as not responding
+    /// @return a future that never fails
     public CompletableFuture<Boolean> isDispensable(String raftId, long timeoutNanos) {
         Voters voters = view.voters();
         Set<String> asked = voters.all();
@@ -143,10 +146,11 @@ public final class PeerQueries {
                 .thenApply(answered -> !answered.contains(raftId) && voters.isMajority(answered));
     }
 
-    /// Asks the other voters whether a node is no member any more, this one or another. Only a leader that proves to be one says so.
+    /// Asks the other voters whether a node, this one or another, has been removed from the group.
+    /// Only a leader that has confirmed its leadership reports a removal.
     ///
-    /// @param timeoutNanos who hasn't answered by then doesn't say so
-    /// @return never fails
+    /// @param timeoutNanos the time after which the result is false
+    /// @return a future that never fails
     public CompletableFuture<Boolean> isOut(String raftId, long timeoutNanos) {
         CompletableFuture<Boolean> out = new CompletableFuture<>();
         List<CompletableFuture<Void>> all = new ArrayList<>();
@@ -174,8 +178,8 @@ public final class PeerQueries {
 
     /// Asks a member whether it has the log on disk up to an index, and would vote.
     ///
-    /// @param timeoutNanos after which the answer is no
-    /// @return never fails
+    /// @param timeoutNanos the time after which the result is false
+    /// @return a future that never fails
     public CompletableFuture<Boolean> isReadyToVote(String raftId, long index, long timeoutNanos) {
         CompletableFuture<Boolean> ready = new CompletableFuture<>();
         peers.probe(

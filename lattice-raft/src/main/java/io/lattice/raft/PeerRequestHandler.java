@@ -27,7 +27,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
-/// What this node answers to the others for a group that is open here.
+/// Handles requests from other nodes for a Raft group that is open on this node. These include
+/// forwarded writes, read index requests, probes, joins, removal checks, lease renewals and data
+/// hashes.
 final class PeerRequestHandler implements PeerServer.Handler {
     private final GroupHandle handle;
     private final LocalDivision division;
@@ -38,9 +40,11 @@ final class PeerRequestHandler implements PeerServer.Handler {
     private final Supplier<ProbeReply> formed;
     private final Supplier<LoadReply> load;
 
-    /// @param group as this node is to have it
-    /// @param formed what this node says of its log
-    /// @param load how much this process leads
+    /// Creates the handler of one group.
+    ///
+    /// @param group supplies this node's current settings for the group
+    /// @param formed supplies the probe response that describes this node's log
+    /// @param load supplies the number of groups that this process leads
     PeerRequestHandler(
             GroupHandle handle,
             LocalDivision division,
@@ -118,7 +122,8 @@ final class PeerRequestHandler implements PeerServer.Handler {
                                 callback));
     }
 
-    /// Tells a node's address by the name or number by which a member was added there. The name service is waited for on another thread.
+    /// Passes a node's address to the callback, spelled with the host name or IP address under
+    /// which a member was added at that address. The DNS lookup runs on another thread.
     private static void withAddedAddress(
             AgreedMembers agreed, String address, Consumer<String> callback) {
         if (address.isEmpty() || agreed.vacant().isEmpty()) {

@@ -43,13 +43,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What this process' members of all Raft groups share: the Ratis server and its port, the identity, the connections to the
-/// other nodes, and the threads that tick and complete. Started and stopped once; groups may be opened and closed at any time,
-/// by any thread, one call for a group at a time.
+/// Hosts this process's members of all Raft groups, and owns what they share: the Ratis server and
+/// its port, the node's Raft identity, the connections to the other nodes, the ticker thread for
+/// periodic work, and the thread that completes requests.
+///
+/// A host is started once and stopped once. Any thread may open or close a group at any time, but
+/// calls for the same group must not overlap.
 public final class RaftHost implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 
-    /// Between two looks for what has waited too long: while anything waits, and else.
+    /// The interval between two timeout checks while any request is waiting. The next constant
+    /// applies otherwise.
     private static final long TICK_MS = 10;
 
     private static final long IDLE_TICK_MS = 50;
@@ -64,16 +68,17 @@ public final class RaftHost implements AutoCloseable {
 
     private volatile boolean stopping;
 
-    /// Whether this node is about to stop and shouldn't lead more.
+    /// Whether this node is about to stop and should not be given more groups to lead.
     private volatile boolean unwilling;
 
-    /// What a member of a group has of its host.
+    /// The shared resources that the host provides to each group member.
     ///
-    /// @param storeOptions of the store of a group that is opened now
-    /// @param snapshotThresholdEntries log entries between two checkpoints
-    /// @param members reaches members of any group by their Raft identities
-    /// @param fatal told what happened when the process must end; called on any thread
-    /// @param load how much this process leads
+    /// @param storeOptions supplies the options for the store of a group that is being opened
+    /// @param snapshotThresholdEntries the number of log entries between two checkpoints (local
+    ///     snapshots of the state)
+    /// @param members sends requests to members of any group, addressed by Raft identity
+    /// @param fatal receives errors that must end the process; called on any thread
+    /// @param load supplies the number of groups that this process leads
     record HostContext(
             RaftSettings settings,
             RaftIdentity identity,
@@ -121,11 +126,13 @@ public final class RaftHost implements AutoCloseable {
                         this::load);
     }
 
-    /// Opens the directories and the port, and starts Ratis, without any group.
+    /// Opens the directories and the port, and starts Ratis without any group.
     ///
-    /// @param storeOptions of a group's store, by the number of groups that this process has with it when it is opened
-    /// @param snapshotThresholdEntries log entries between two checkpoints
-    /// @param fatal told what happened when the process must end; called on any thread
+    /// @param storeOptions returns the options for a group's store, given the number of groups in
+    ///     this process, including the one that is being opened
+    /// @param snapshotThresholdEntries the number of log entries between two checkpoints (local
+    ///     snapshots of the state)
+    /// @param fatal receives errors that must end the process; called on any thread
     /// @throws IOException if a directory or port can't be used; nothing was changed
     public static RaftHost start(
             RaftSettings settings,
@@ -154,17 +161,18 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /// The id of the node whose data a directory holds; empty if it holds none.
+    /// Returns the id of the node whose data a directory holds, or empty if it holds none.
     public static Optional<String> nodeOf(Path dataDirectory) throws IOException {
         return RaftIdentity.nodeOf(dataDirectory);
     }
 
-    /// Whether this node has had a store of the group and hasn't left it.
+    /// Returns whether this node has a store of the group, that is, it once opened the group and
+    /// has not left it.
     public boolean hasDataOf(GroupSettings group) {
         return Files.exists(group.storeDirectory(parts.settings().node().dataDirectory()));
     }
 
-    /// The groups as Ratis and the other nodes find them.
+    /// Looks up this process's group members for Ratis and for requests from other nodes.
     private final class OpenGroups implements RatisServer.Groups {
         private final NodeSettings settings;
         private final RaftIdentity identity;
@@ -246,8 +254,8 @@ public final class RaftHost implements AutoCloseable {
         return null;
     }
 
-    /// Opens a group and, on the first start, founds or joins it. Returns when this node is a member; it may not have a leader
-    /// yet.
+    /// Opens a group and, on the first start, founds or joins it. Returns when this node is a
+    /// member. The group may not have a leader yet.
     ///
     /// @throws IOException if a directory can't be used
     public GroupMember open(GroupSettings group) throws IOException, InterruptedException {
@@ -271,9 +279,9 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /// Opens a group in which this node is no longer wanted, so that it can vote until it is removed.
+    /// Opens a group from which this node is to be removed, so that the node can vote until then.
     ///
-    /// @return empty if the node is out of the group already
+    /// @return the member, or empty if the node has already been removed
     /// @throws IOException if a directory can't be used
     public Optional<GroupMember> openToLeave(GroupSettings group)
             throws IOException, InterruptedException {
@@ -321,7 +329,9 @@ public final class RaftHost implements AutoCloseable {
         return open ? member : null;
     }
 
-    /// Has a group that is open, or being opened, go by other settings, for who founds it, who may join and when writes are acknowledged. Others are left alone.
+    /// Replaces the settings of a group that is open or being opened. They decide which nodes found
+    /// the group, which may join it, and when writes are acknowledged. Does nothing for any other
+    /// group.
     public void configure(GroupSettings group) {
         GroupMember member = groups.get(RaftGroupId.valueOf(group.id()));
         if (member != null) {
@@ -358,9 +368,10 @@ public final class RaftHost implements AutoCloseable {
         return groups.values().stream().filter(GroupMember::leads).map(GroupMember::led).toList();
     }
 
-    /// Hands over what this node leads, before it stops, to followers that have all entries. Other nodes don't give it more.
+    /// Transfers the leadership of all groups that this node leads to up-to-date followers, before
+    /// the node stops. Other nodes no longer transfer leadership to this node.
     ///
-    /// @param patience after which it goes on without
+    /// @param patience the timeout after which this method returns even if transfers are unfinished
     public void handOver(Duration patience) throws InterruptedException {
         unwilling = true;
         CompletableFuture<?>[] all =
@@ -385,10 +396,11 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /// Closes a group that this node has left for good, and puts its log and its state aside, below `left` in both directories;
-    /// the term that it has promised to stays, so that it can come back.
+    /// Closes a group that this node has left permanently, and moves its log and its state into the
+    /// folder `left` of the log directory and of the data directory. The stored term and vote stay
+    /// in place, so that the node can rejoin.
     ///
-    /// @return where they are now
+    /// @return the paths to which the files were moved
     /// @throws IOException if a directory can't be used
     public List<Path> leave(GroupMember member) throws IOException {
         close(member);
@@ -428,7 +440,8 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /// Stops in the order of the data's way: no new requests, then consensus, then the state.
+    /// Stops the host in the order in which data flows: first incoming requests, then consensus,
+    /// then the state.
     @Override
     public void close() throws IOException {
         stopping = true;

@@ -9,7 +9,8 @@ import io.lattice.raft.ratis.RatisRegistries;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the Raft edge measures of itself. Any thread.
+/// Exposes the consensus metrics of one Raft group, and the process-wide peer traffic and Ratis
+/// metrics. May be used on any thread.
 public final class RaftMetrics {
     private final RaftView view;
     private final ApplyEvents applyEvents;
@@ -19,24 +20,26 @@ public final class RaftMetrics {
         this.applyEvents = applyEvents;
     }
 
-    /// How long committed entries took to be applied, up to being visible to readers.
+    /// Returns the histogram of the time from the start of applying a committed entry until it is
+    /// visible to readers.
     public DurationHistogram applies() {
         return applyEvents.durations();
     }
 
-    /// How long syncs of the Raft log took.
+    /// Returns the histogram of the Raft log's fsync durations.
     public DurationHistogram syncs() {
         return RatisRegistries.syncs(view.memberId());
     }
 
-    /// How often another leader took over, as far as this node heard.
+    /// Returns how often this node has seen one leader replaced by another.
     public long leaderChanges() {
         return applyEvents.leaderChanges();
     }
 
-    /// Log entries that another member isn't known to have; null unless this node leads, and for itself.
+    /// Returns the number of log entries that another member is not known to have. Returns null if
+    /// this node is not the leader, if the member is this node, or if its match index is unknown.
     ///
-    /// @param raftId the member's identity
+    /// @param raftId the member's Raft identity
     public @Nullable Long lagEntries(String raftId) {
         if (!view.isReadyLeader() || raftId.equals(view.raftId())) {
             return null;
@@ -45,9 +48,9 @@ public final class RaftMetrics {
         return match == null ? null : Math.max(0, view.lastIndex() - match);
     }
 
-    /// What went between this process and another member.
+    /// Returns the traffic statistics between this process and another member.
     ///
-    /// @param id the member's in metrics
+    /// @param id the id that labels the member in metrics
     public static PeerLink link(GroupHandle.Member member, String id) {
         PeerTraffic to = PeerTraffic.to(member.address());
         PeerTraffic from = PeerTraffic.from(member.raftId());
@@ -59,13 +62,13 @@ public final class RaftMetrics {
                 to.roundTrips().read());
     }
 
-    /// What came from senders that didn't say who they are.
+    /// Returns the traffic statistics of senders that did not identify themselves.
     public static PeerLink unknownLink() {
         PeerTraffic from = PeerTraffic.from(PeerLink.UNKNOWN);
         return new PeerLink(PeerLink.UNKNOWN, 0, from.receivedBytes(), 0, from.roundTrips().read());
     }
 
-    /// Ratis' own metrics of all groups.
+    /// Returns Ratis' own metrics for all groups.
     public static List<LibraryMetrics> ratis() {
         return RatisRegistries.all();
     }

@@ -9,13 +9,14 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The port that Ratis binds.
+/// Checks that the Raft port is free before Ratis binds it.
 final class RaftPort {
     private RaftPort() {}
 
-    /// Ratis ends the process without a word when it can't bind one of its addresses.
+    /// Checks that all addresses of the port can be bound. Ratis would exit the process without a
+    /// message if it could not bind one.
     ///
-    /// @throws IOException if one can't be bound beside the others
+    /// @throws IOException if an address can't be bound together with the others
     static void requireFree(RatisSettings settings) throws IOException {
         String host = settings.bindHost();
         List<InetSocketAddress> addresses = new ArrayList<>();

@@ -6,8 +6,8 @@ import io.lattice.raft.ratis.RatisSettings;
 import io.lattice.raft.write.WriteSettings;
 import org.jspecify.annotations.Nullable;
 
-/// All that the Raft edge needs to know of the configuration, for all groups.
+/// The configuration of the consensus layer that all Raft groups of this process share.
 ///
-/// @param tls null for plain text
+/// @param tls the TLS settings for peers, or null for plain text
 public record RaftSettings(
         NodeSettings node, RatisSettings ratis, WriteSettings writes, @Nullable PeerTls tls) {}

@@ -9,10 +9,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs on the Raft ticker what is due after a pause.
+/// Schedules delayed callbacks on the Raft ticker, the thread that runs the periodic work of all
+/// groups.
 ///
-/// @param guard runs it, whatever it throws
-/// @param stopping whether nothing has to come any more
+/// @param guard runs a callback and handles anything that it throws
+/// @param stopping whether the node is stopping, in which case callbacks may be dropped
 record TickerPauses(
         ScheduledExecutorService ticker, Consumer<Runnable> guard, BooleanSupplier stopping)
         implements Pauses {

@@ -1,6 +1,10 @@
-/// The door to consensus, and all that the rest of the gateway needs of it: the server in this process, the groups that it is a member
-/// of, and what other nodes ask of them. What they do is in the packages below, which see Ratis where they must; nothing else in the
-/// gateway does. Called on any thread, and never blocks an event loop.
+/// The entry point to consensus for the gateway and server modules. It contains the Raft server of
+/// this process, the process's members of Raft groups, and the handlers for requests from other
+/// nodes.
+///
+/// The subpackages hold the implementation and use Ratis where they must. The gateway and the
+/// server do not use Ratis directly. The classes here may be called on any thread, and never block
+/// an event loop.
 @NullMarked
 package io.lattice.raft;
 
