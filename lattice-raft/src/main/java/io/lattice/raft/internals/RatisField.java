@@ -8,9 +8,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A private field of Ratis, whose name and type have been checked. [RatisInternals] lists them.
+/// Gives reflective access to a private field of Ratis whose name and type have been checked.
+/// [RatisInternals] lists all such fields.
 ///
-/// @param <T> the type of its value
+/// @param <T> the type of the field's value
 public final class RatisField<T> {
     private final Field field;
     private final Class<T> type;

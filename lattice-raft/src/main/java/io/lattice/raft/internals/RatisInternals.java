@@ -16,8 +16,9 @@ import org.apache.ratis.util.MemoizedSupplier;
 import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.Timestamp;
 
-/// Every private member of Ratis 3.3.0 that Lattice uses. All are resolved together, with their
-/// types, so a node that runs on a Ratis that lacks one fails at its start. Thread-safe.
+/// Lists the private fields and methods of Ratis 3.3.0 that this module accesses by reflection. All
+/// are resolved and type-checked together, so a node fails at startup if its version of Ratis lacks
+/// one. Thread-safe.
 public final class RatisInternals {
     private static final Class<?> DIVISION = type("server.impl.RaftServerImpl");
     private static final Class<?> STATE_TYPE = type("server.impl.ServerState");
@@ -30,7 +31,7 @@ public final class RatisInternals {
             type("server.raftlog.segmented.BufferedWriteChannel");
     private static final Class<?> CLIENT = type("grpc.server.GrpcServerProtocolClient");
 
-    // From a division to the signal that wakes the thread that applies.
+    // The path from a division (one member of one group) to the signal that wakes its apply thread.
     public static final RatisField<?> STATE = RatisField.of(DIVISION, "state", STATE_TYPE);
     public static final RatisField<MemoizedSupplier<?>> UPDATER =
             RatisField.of(
@@ -61,7 +62,8 @@ public final class RatisInternals {
     public static final RatisField<FileChannel> SEGMENT_FILE =
             RatisField.of(BUFFER_TYPE, "fileChannel", FileChannel.class);
 
-    /// Takes a segment's buffer and writes it to the file without a sync; throws `IOException`.
+    /// The method that writes a segment's buffer to its file without an fsync. It takes the buffer
+    /// as its argument and throws `IOException`.
     public static final MethodHandle FLUSH_BUFFER = procedure(BUFFER_TYPE, "flushBuffer");
 
     // The clients for the other nodes, and each client's two connections.

@@ -1,5 +1,5 @@
-/// The private members of Ratis that Lattice reaches by reflection. Thread-safe. A node doesn't start
-/// if one is missing or has another type.
+/// Gives access by reflection to the private fields and methods of Ratis that Lattice needs. A node
+/// doesn't start if one is missing or has a different type. Thread-safe.
 @NullMarked
 package io.lattice.raft.internals;
 

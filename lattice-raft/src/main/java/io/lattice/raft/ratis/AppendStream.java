@@ -16,14 +16,15 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// A stream of append requests to one follower. It knows the requests in flight, notices when the
-/// stream breaks or stalls, and opens another one after a pause. Sending never blocks.
+/// A gRPC stream of AppendEntries requests from the leader to one follower. It tracks the requests
+/// in flight, detects when the stream breaks or stalls, and opens another stream after a backoff.
+/// Sending never blocks.
 ///
-/// A stream has stalled when no response has come for [#STALL_NANOS] plus the time that the bytes in
-/// flight take on a very slow link. The limit doubles with each stall in a row, so that a request
-/// of any size gets through in the end.
+/// A stream has stalled when no response has arrived for [#STALL_NANOS] plus the time that the
+/// bytes in flight take on a very slow link. The limit doubles with each consecutive stall, so that
+/// a request of any size eventually gets through.
 ///
-/// The appender's thread sends and polls; responses come on an event loop.
+/// The appender's thread sends and polls. Responses arrive on an event loop.
 final class AppendStream {
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long SLOW_LINK_NANOS_PER_BYTE = TimeUnit.SECONDS.toNanos(1) / (512 << 10);
@@ -62,8 +63,10 @@ final class AppendStream {
 
     private record Request(long callId, long firstIndex, int bytes, Timekeeper.Context timer) {}
 
+    /// Creates a stream, which is opened by the first request.
+    ///
     /// @param latency measures the time from each request to its response
-    /// @param responses gets the first index of a request and its response; must not block
+    /// @param responses receives the first index of a request and its response; must not block
     /// @param broken is called when [#poll] has a failure to report; must not block
     AppendStream(
             CheckedSupplier<
@@ -79,7 +82,9 @@ final class AppendStream {
         this.broken = broken;
     }
 
-    /// @throws IOException if the connections to the follower are closed for good
+    /// Sends a request, and opens a stream first if none is open.
+    ///
+    /// @throws IOException if the connections to the follower are permanently closed
     void send(AppendEntriesRequestProto request) throws IOException {
         Call current = call;
         if (current == null) {
@@ -90,9 +95,9 @@ final class AppendStream {
         current.send(request);
     }
 
-    /// Gives up the stream if it has broken or stalled, and begins a pause.
+    /// Abandons the stream if it has broken or stalled, and starts the backoff.
     ///
-    /// @return null if the stream is sound
+    /// @return the failure, or null if the stream is healthy
     @Nullable Failure poll() {
         Call current = call;
         if (current == null) {
@@ -129,18 +134,18 @@ final class AppendStream {
         return Math.max(0, pausedUntilNanos - System.nanoTime());
     }
 
-    /// Whether the stream has failed and no response has come since. Thread-safe.
+    /// Returns whether the stream has failed and no response has arrived since. Thread-safe.
     boolean isFailing() {
         return failures > 0;
     }
 
-    /// Thread-safe.
+    /// Returns the number of requests in flight. Thread-safe.
     int requestsInFlight() {
         Call current = call;
         return current == null ? 0 : current.requests.get();
     }
 
-    /// Thread-safe.
+    /// Returns the total size of the requests in flight. Thread-safe.
     long bytesInFlight() {
         Call current = call;
         return current == null ? 0 : current.bytes.get();

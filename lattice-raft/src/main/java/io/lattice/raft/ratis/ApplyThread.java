@@ -4,10 +4,10 @@ import io.lattice.raft.internals.RatisInternals;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.AwaitForSignal;
 
-/// The thread on which Ratis applies a group's committed entries. It looks for some every 100 ms unless it is woken, for which Ratis 3.3.0
-/// offers nothing.
+/// Wakes the thread on which Ratis applies a group's committed entries. Unless it is woken, that
+/// thread polls for entries every 100 ms, and Ratis 3.3.0 has no API to wake it.
 record ApplyThread(AwaitForSignal signal) {
-    /// Of an open group.
+    /// Returns the apply thread of an open group.
     static ApplyThread of(RaftServer.Division division) {
         Object updater = RatisInternals.UPDATER.get(RatisInternals.STATE.get(division)).get();
         return new ApplyThread(RatisInternals.UPDATER_SIGNAL.get(updater));

@@ -6,27 +6,31 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps what a follower is told to be committed until it has that on disk, since Ratis wouldn't take it earlier and would forget it.
-/// Keeps the newest only. Thread-safe, without a lock.
+/// Holds back a commit notification from the leader until this follower has the committed entry on
+/// disk. Ratis would ignore an earlier notification and forget it. Only the latest notification is
+/// kept. Thread-safe and lock-free.
 final class CommitLatch {
     private final LongSupplier stored;
     private final Consumer<LogPosition> taken;
     private final AtomicReference<@Nullable LogPosition> kept = new AtomicReference<>();
 
-    /// @param stored the newest index on disk
-    /// @param taken is given what the leader has said, once that is on disk
+    /// Creates an empty latch.
+    ///
+    /// @param stored supplies the last index on disk
+    /// @param taken receives the committed position once that entry is on disk
     CommitLatch(LongSupplier stored, Consumer<LogPosition> taken) {
         this.stored = stored;
         this.taken = taken;
     }
 
-    /// The leader says that an entry is committed.
+    /// Records the leader's notification that an entry is committed.
     void tell(LogPosition committed) {
         kept.set(committed);
         release();
     }
 
-    /// Call it when more has been stored.
+    /// Delivers the held notification if its entry is on disk. Call it whenever more entries are
+    /// stored.
     void release() {
         LogPosition told = kept.get();
         if (told != null && stored.getAsLong() >= told.index() && kept.compareAndSet(told, null)) {

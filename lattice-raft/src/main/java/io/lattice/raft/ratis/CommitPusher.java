@@ -5,16 +5,20 @@ import io.lattice.raft.write.Pauses;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.concurrent.TimeUnit;
 
-/// Has followers told that an entry is committed, so that they apply it about when its writers are answered.
+/// Notifies followers promptly that an entry is committed, so that they apply it at about the time
+/// when the writing clients get their responses.
 ///
-/// Ratis sends the commit index only with the next entry, which a follower first writes to disk, or with the next heartbeat, half an
-/// election timeout later. Until then whoever reads or watches there would see the state before the entry.
+/// Ratis sends the commit index only with the next entry, which a follower first writes to disk, or
+/// with the next heartbeat, half an election timeout later. Until then, readers and watchers on the
+/// follower would see the state before the entry.
 ///
-/// A follower whose proposal is in the entry is told by the answer to it, the others by a message of its own. That may get lost, and
-/// older nodes don't know it: when no further entry has come for a while, Ratis sends a heartbeat to those that haven't said that they
-/// know.
+/// A follower that forwarded a proposal in the entry learns of the commit from the response to that
+/// proposal. The other followers get a separate message. That message may be lost, and older nodes
+/// do not understand it. So when no further entry has followed for a while, Ratis is made to send a
+/// heartbeat to the followers that have not reported the commit index.
 ///
-/// Thread-safe. It only hands over messages and wakes senders, on the thread that calls or on that of the pauses.
+/// Thread-safe. This class only enqueues messages and wakes appenders, on the calling thread or on
+/// the timer thread.
 public final class CommitPusher implements CommitNotifier {
     private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

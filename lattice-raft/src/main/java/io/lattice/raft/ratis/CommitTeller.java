@@ -7,14 +7,17 @@ import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.peer.PeerClients;
 import io.lattice.statemachine.apply.LogPosition;
 
-/// Tells followers over the channel between the nodes what is committed: one message without an answer, where Ratis would send a
-/// heartbeat. One that gets lost is made up for by [CommitPusher]. Thread-safe; never blocks.
+/// Sends commit notifications to followers over Lattice's own peer channel. A notification is a
+/// single message without a response, where Ratis would send a heartbeat. [CommitPusher]
+/// compensates for lost notifications. Thread-safe; never blocks.
 ///
 /// @param group the 16 bytes of the group's id
 /// @param leader this node's Raft identity
-/// @param peers reaches the followers by theirs
+/// @param peers sends messages to followers, addressed by Raft identity
 public record CommitTeller(ByteString group, String leader, PeerClients peers) {
-    /// @param committed an entry of the current term; the follower may still have to store it
+    /// Notifies a follower that an entry is committed.
+    ///
+    /// @param committed an entry of the current term; the follower may not have stored it yet
     void tell(String follower, LogPosition committed) {
         peers.tell(
                 follower,

@@ -16,15 +16,20 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
 
-/// Has a Ratis server append what a leader sends, and tells the leader what this node has on disk. Not more: the leader counts
-/// it as stored by a majority. And not less: the leader may wait for just that.
+/// Passes a leader's AppendEntries requests to the Ratis server, and makes the responses
+/// acknowledge exactly what this node has on disk. A response must not claim more, because the
+/// leader counts it towards a quorum. It must not claim less, because the leader may be waiting for
+/// just that acknowledgement. Two cases need correction:
 ///
-/// - A vote that is given while entries are appended doesn't look at them ([VotesGiven]). So once they are in the log, this node
-///   asks itself whether it still follows their leader, and only then confirms them.
-/// - Ratis' answer to a heartbeat doesn't say what is in the log. A leader that missed the answer to its last entry, because the
-///   connection broke, would learn from the answer to the next one. But there is no next one before the last is committed, and
-///   that may need this follower. So a heartbeat is answered with what it says to come before it. Not while entries are being
-///   appended, though: they may replace others, and Ratis notes late that those aren't on disk any more.
+/// - A vote that is granted while entries are being appended ignores those entries ([VotesGiven]).
+///   So once the entries are in the log, this node checks that it still follows their leader, and
+///   only then acknowledges them.
+/// - Ratis' response to a heartbeat does not report what is in the log. If a broken connection
+///   loses the response to the leader's last entry, the leader would have to learn it from the
+///   response to the next entry. But there is no next entry until the last one is committed, and
+///   that may need this follower. So the response to a heartbeat acknowledges the heartbeat's
+///   previous log index. This is skipped while entries are being appended: they may replace other
+///   entries, and Ratis records late that the replaced ones are no longer on disk.
 ///
 /// Thread-safe.
 final class Confirmations {
@@ -32,7 +37,9 @@ final class Confirmations {
     private final Predicate<RaftGroupId> appending;
     private final VotesGiven votes = new VotesGiven();
 
-    /// @param appending whether a group has a request with entries under way
+    /// Creates the wrapper for one Ratis server.
+    ///
+    /// @param appending whether a group has a request with entries in flight
     Confirmations(RaftServer server, Predicate<RaftGroupId> appending) {
         this.server = server;
         this.appending = appending;
@@ -50,7 +57,8 @@ final class Confirmations {
         }
     }
 
-    /// Of each group's requests with entries, one at a time.
+    /// Handles an AppendEntries request. The caller must pass each group's requests with entries
+    /// one at a time.
     CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
             throws IOException {
         if (request.getEntriesCount() == 0) {
@@ -83,7 +91,8 @@ final class Confirmations {
                         : done);
     }
 
-    /// Asks Ratis by a heartbeat behind the last entry. It looks at term and log under the lock under which it votes.
+    /// Checks that this node still follows the leader, by passing Ratis a heartbeat that follows
+    /// the last entry. Ratis checks the term and the log under the same lock under which it votes.
     private CompletableFuture<AppendEntriesReplyProto> confirm(
             AppendEntriesRequestProto request, AppendEntriesReplyProto done) {
         if (done.getResult() != AppendResult.SUCCESS) {
@@ -109,12 +118,13 @@ final class Confirmations {
         }
     }
 
-    /// Tells whether this node may have voted while it appended entries.
+    /// Detects whether this node may have voted while it was appending entries. Thread-safe.
     ///
-    /// A follower promises its vote by what is in its log. Ratis looks at an append's term first, and adds its entries to the log after,
-    /// outside of its lock (`RaftServerImpl.appendEntriesAsync`, 3.3.0). A vote between the two is given to a candidate that lacks the
-    /// entries; if they were confirmed all the same, the former leader could count them as stored by a majority, and the next one
-    /// would not have them. Thread-safe.
+    /// A follower grants its vote based on its log. Ratis first checks the term of an append, and
+    /// then adds the entries to the log outside its lock (`RaftServerImpl.appendEntriesAsync`,
+    /// 3.3.0). A vote between these two steps can go to a candidate that lacks the entries. If the
+    /// entries were acknowledged anyway, the former leader could count them as stored by a majority
+    /// although the next leader does not have them.
     private static final class VotesGiven {
         private static final long VOTING = -1;
 
@@ -129,13 +139,14 @@ final class Confirmations {
             ended.incrementAndGet();
         }
 
-        /// To be taken before entries are appended.
+        /// Returns a mark. Take it before entries are appended.
         long mark() {
             long before = begun.get();
             return ended.get() == before ? before : VOTING;
         }
 
-        /// To be asked when they are in the log: whether no vote was under way since the mark, nor when it was taken.
+        /// Returns whether no vote was in progress when the mark was taken or at any time since.
+        /// Call it when the entries are in the log.
         boolean isUnchangedSince(long mark) {
             return mark != VOTING && begun.get() == mark;
         }

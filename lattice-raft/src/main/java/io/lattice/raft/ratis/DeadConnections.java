@@ -24,33 +24,37 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Has Ratis connect anew to a node when a connection to it is dead, and not the node.
+/// Detects Ratis connections that are dead although the peer is alive, and makes Ratis reconnect.
 ///
-/// Ratis leaves it to TCP, which tries ever more rarely while the network is down. When that is back, a connection stays silent for as
-/// long again, up to two minutes, in which a node that was cut off hears no leader and gets no votes. If the node's host has died, it may
-/// be hours. Our own channel gives up a silent connection within seconds.
+/// Ratis relies on TCP, which retransmits less and less often while the network is down. After the
+/// network recovers, a connection can stay silent for as long again, up to two minutes. During that
+/// time a node that was partitioned hears from no leader and gets no votes. If the peer's host has
+/// died, the silence can last for hours. Lattice's own peer channel, in contrast, drops a silent
+/// connection within seconds.
 ///
-/// So each connection is asked now and then what the other end answers at once, even while it writes a snapshot to its disk. One that
-/// says nothing is in doubt until the node answers on our own channel. If the connection doesn't even then, it is closed. A node that is
-/// paused or away keeps its connections.
+/// This class therefore periodically sends a probe on each connection. The peer responds to it at
+/// once, even while it writes a snapshot to disk. A connection that does not respond is suspect
+/// until the peer responds on Lattice's own channel. If the connection then fails another probe, it
+/// is closed. A peer that is paused or down keeps its connections.
 ///
-/// On a slow link the question waits behind the entries and snapshots in flight, so it gets the time that those take.
-/// The connection for heartbeats carries none of them, and shows at once that a link was down.
+/// On a slow link the probe queues behind the entries and snapshots in flight, so its timeout grows
+/// by their transfer time. The heartbeat connection carries neither, and so reveals at once that a
+/// link was down.
 ///
-/// Looked at by the Raft ticker; answers come on any thread.
+/// The Raft ticker thread polls this class. Responses arrive on any thread.
 final class DeadConnections {
     private static final Logger LOG = LoggerFactory.getLogger(DeadConnections.class);
 
-    /// Between two looks at peers that are in doubt.
+    /// The interval between two probes of a suspect peer.
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /// Looks at those in doubt for one at the others.
+    /// Peers that are not suspect are probed once in this many rounds.
     private static final int ROUNDS = 3;
 
-    /// An answer may take so long at least, however short the election timeouts are.
+    /// The minimum timeout of a probe, however short the election timeouts are.
     private static final Duration ANSWER_MIN = Duration.ofMillis(1_500);
 
-    /// In election timeouts, for the same.
+    /// The timeout of a probe, in election timeouts.
     private static final int ANSWER_TIMEOUTS = 2;
 
     /// The slowest link that is not mistaken for a dead one, in bytes for each millisecond.
@@ -66,17 +70,19 @@ final class DeadConnections {
     private final Supplier<List<LogAppenders>> appenders;
     private final long answerMsMax;
 
-    /// Peers that have been asked.
+    /// Peers with a probe in flight.
     private final Set<RaftPeerId> asked = ConcurrentHashMap.newKeySet();
 
     private final Set<RaftPeerId> inDoubt = ConcurrentHashMap.newKeySet();
 
-    // Of the ticker.
+    // Used by the ticker thread only.
     private long nextNanos = System.nanoTime();
     private int round;
 
-    /// @param members reaches the other nodes by our own channel
-    /// @param appenders those of all groups
+    /// Creates the detector.
+    ///
+    /// @param members sends requests to the other nodes over Lattice's own peer channel
+    /// @param appenders supplies the appenders of all groups
     DeadConnections(
             Supplier<PeerSender> members,
             Supplier<List<LogAppenders>> appenders,
@@ -121,12 +127,12 @@ final class DeadConnections {
     private void decide(RaftPeerId id, boolean answered, PeerChannels channels) {
         inDoubt.remove(id);
         if (!answered) {
-            LOG.info("{} answers, but not on Ratis' connection: connecting anew", id);
+            LOG.info("{} answers, but not on Ratis' connection: reconnecting", id);
             channels.connectAnew(id);
         }
     }
 
-    /// Whether a node answers on our own channel.
+    /// Checks whether a node responds on Lattice's own peer channel.
     private CompletableFuture<Boolean> isThere(RaftPeerId id) {
         CompletableFuture<Boolean> there = new CompletableFuture<>();
         members.get()
@@ -155,7 +161,8 @@ final class DeadConnections {
                 .sum();
     }
 
-    /// Whether anything comes. That there is no connection is an answer too: Ratis tries again by itself.
+    /// Checks whether a probe gets any response before its timeout. A missing connection counts as
+    /// a response, because Ratis reconnects by itself in that case.
     private CompletableFuture<Boolean> isAnswered(
             @Nullable ManagedChannel connection, long timeoutMs) {
         if (connection == null) {

@@ -3,8 +3,9 @@ package io.lattice.raft.ratis;
 import io.lattice.raft.write.Pauses;
 import java.util.function.LongConsumer;
 
-/// Tells of a growing number when it hasn't grown for a while. With numbers that come faster than that it costs a timer, and
-/// nobody is told. Thread-safe.
+/// Debounces an increasing number: invokes a callback with the latest value once no value has been
+/// submitted for a timeout. While values arrive faster than that, the only cost is one timer, and
+/// the callback is not invoked. Thread-safe.
 final class Debounce {
     private final Pauses pauses;
     private final long timeoutNanos;
@@ -16,14 +17,17 @@ final class Debounce {
     private long dueNanos;
     private boolean alarmSet;
 
-    /// @param told of a number once, by the thread that [#settle]s or that of the timer
+    /// Creates a debouncer.
+    ///
+    /// @param told receives each value at most once, on the thread that calls [#settle] or on the
+    ///     timer thread
     Debounce(Pauses pauses, long timeoutNanos, LongConsumer told) {
         this.pauses = pauses;
         this.timeoutNanos = timeoutNanos;
         this.told = told;
     }
 
-    /// Has `number` told of after the pause, unless a later one comes.
+    /// Schedules the callback for `number` after the timeout, unless a later number arrives first.
     void defer(long number) {
         boolean setAlarm;
         synchronized (this) {
@@ -50,7 +54,8 @@ final class Debounce {
         }
     }
 
-    /// Tells now of the newest number, unless that was told of.
+    /// Invokes the callback with the latest number immediately, unless that number was already
+    /// reported.
     void settle() {
         long number;
         synchronized (this) {

@@ -17,11 +17,14 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
-/// What a Ratis server sends to others, with a candidate's vote for itself made durable before it asks for theirs. A candidate that
-/// forgot it could vote for another one in the same term, which then would have two leaders. And peers are reached where they are now, by a
-/// candidate without a pause after failures.
+/// A proxy for the outgoing RPCs of a Ratis server that makes a candidate's vote for itself durable
+/// before the candidate requests other votes. A candidate that lost that vote in a crash could vote
+/// for another node in the same term, which could then have two leaders.
 ///
-/// @param services Ratis' own
+/// The proxy also keeps connections pointed at the peers' current addresses, and lets a candidate
+/// skip the reconnect backoff.
+///
+/// @param services Ratis' own RPC services, which the proxy wraps
 record DurableVoteRpc(
         GrpcServicesImpl services,
         StoredVotes votes,
@@ -41,7 +44,7 @@ record DurableVoteRpc(
                                 new PeerChannels(services::getProxies)));
     }
 
-    /// Ratis' own services, which its senders of log entries need.
+    /// Returns Ratis' own services behind the proxy, which the log appenders need.
     static GrpcServicesImpl behind(RaftServerRpc rpc) {
         return of(rpc).services;
     }

@@ -9,19 +9,21 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses votes for candidates that this node may not help to elect, and its own candidacy if it is such a one. Ratis hears of
-/// neither, so that its term and vote stay as they are.
+/// Rejects vote requests for candidates that this node may not help to elect, including this node's
+/// own requests if it is such a candidate. Ratis never sees a rejected request, so the request does
+/// not change its term or vote.
 record ElectionGuard(Electable electable) {
-    /// Says who may be elected.
+    /// Decides which candidates this node may help to elect.
     interface Electable {
-        /// Whether a candidate may be.
+        /// Returns whether a candidate may be elected.
         ///
-        /// @param term of the last entry in its log; 0 if that is empty
-        /// @param index of that entry
+        /// @param term the term of the last entry in the candidate's log; 0 if the log is empty
+        /// @param index the index of that entry
         boolean test(RaftGroupId group, long term, long index);
     }
 
-    /// The answer to a request that must not be granted, in the name of whom it is addressed to; null if it may be.
+    /// Returns a rejection, in the name of the request's recipient, if the vote must not be
+    /// granted. Returns null if it may be granted.
     @Nullable RequestVoteReplyProto refusal(RequestVoteRequestProto request) {
         RaftRpcRequestProto asked = request.getServerRequest();
         TermIndexProto last = request.getCandidateLastEntry();

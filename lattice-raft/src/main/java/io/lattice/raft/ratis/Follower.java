@@ -1,10 +1,11 @@
 package io.lattice.raft.ratis;
 
-/// What a leader knows of one follower.
+/// The leader's view of one follower's replication progress.
 ///
-/// @param raftId its identity
-/// @param matchIndex last index that it is known to have on disk
-/// @param nextIndex first index to be sent to it; -1 while it is sent a snapshot
-/// @param sentMs milliseconds since something was last sent to it, heartbeats included
-/// @param heardMs milliseconds since it last answered
+/// @param raftId the follower's Raft identity
+/// @param matchIndex the last index that the follower is known to have on disk
+/// @param nextIndex the next index to send to the follower; -1 while it is being sent a snapshot
+/// @param sentMs the milliseconds since anything was last sent to the follower, including
+///     heartbeats
+/// @param heardMs the milliseconds since the follower last responded
 public record Follower(String raftId, long matchIndex, long nextIndex, long sentMs, long heardMs) {}

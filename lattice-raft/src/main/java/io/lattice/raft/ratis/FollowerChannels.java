@@ -14,11 +14,11 @@ import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.util.PeerProxyMap;
 
-/// Creates calls on Ratis' two connections to a follower. Heartbeats have one to themselves, so that
-/// they don't wait behind entries and snapshots.
+/// Creates gRPC calls on Ratis' two connections to a follower. Heartbeats have their own
+/// connection, so that they don't wait behind entries and snapshots.
 ///
-/// The listener of each call runs on the connection's event loop, which saves a hand-over for each
-/// response. It must not block. Thread-safe.
+/// The gRPC listener of each call runs on the connection's event loop, which saves a thread switch
+/// for each response. The listener must not block. Thread-safe.
 record FollowerChannels(PeerProxyMap<?> clients, RaftPeerId follower) {
     private static final CallOptions ON_EVENT_LOOP =
             CallOptions.DEFAULT.withExecutor(Runnable::run);
@@ -40,7 +40,7 @@ record FollowerChannels(PeerProxyMap<?> clients, RaftPeerId follower) {
                 .newCall(RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(), ON_EVENT_LOOP);
     }
 
-    /// Ends the pause of up to two minutes that gRPC makes after a failure to connect.
+    /// Resets gRPC's backoff after a failure to connect, which can last up to two minutes.
     void reconnect() throws IOException {
         heartbeatChannel().resetConnectBackoff();
         dataChannel().resetConnectBackoff();

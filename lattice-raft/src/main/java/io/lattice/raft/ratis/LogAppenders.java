@@ -10,27 +10,32 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.jspecify.annotations.Nullable;
 
-/// The senders to a group's followers, which Ratis doesn't show otherwise: makes them when Ratis asks for them, and tells what a
-/// leader knows of its followers. Thread-safe, without a lock.
+/// Creates and tracks the log appenders of one Raft group. An appender sends the leader's entries
+/// to one follower. Ratis does not expose its appenders, so this class remembers those that it
+/// creates for Ratis, and reports the followers' replication progress from them. Thread-safe and
+/// lock-free.
 public final class LogAppenders {
-    /// The newest for each follower by its Raft identity; a former leadership's are stopped and ignore what they are told.
+    /// The latest appender for each follower, by Raft identity. Appenders from an earlier term as
+    /// leader are stopped and ignore all calls.
     private final Map<String, PushingAppender> newest = new ConcurrentHashMap<>();
 
     private final CommitTeller teller;
 
-    /// Told whenever a follower may have stored more.
+    /// Runs whenever a follower may have stored more entries.
     private volatile Runnable stored = () -> {};
 
     private volatile Runnable committing = () -> {};
 
-    /// @param teller tells the followers what is committed
+    /// Creates an empty set of appenders.
+    ///
+    /// @param teller sends commit notifications to the followers
     public LogAppenders(CommitTeller teller) {
         this.teller = teller;
     }
 
-    /// Has somebody told whenever a follower may have stored more.
+    /// Sets the callback that runs whenever a follower may have stored more entries.
     ///
-    /// @param told on a thread that must not block
+    /// @param told the callback; must not block
     public void onStored(Runnable told) {
         stored = told;
     }
@@ -42,9 +47,11 @@ public final class LogAppenders {
         committing = callback;
     }
 
-    /// Index up to which all voters have the log on disk, as this node knows while it leads.
+    /// Returns the index up to which all voters have the log on disk, as far as this node knows as
+    /// the leader.
     ///
-    /// @param committed this node's commit index: beyond it, its log may differ from theirs
+    /// @param committed this node's commit index, which caps the result: beyond it, this node's log
+    ///     may differ from the other voters' logs
     public long storedByAll(Voters voters, String self, long committed) {
         long least = committed;
         for (List<String> set : List.of(voters.current(), voters.previous())) {
@@ -61,7 +68,7 @@ public final class LogAppenders {
         return least;
     }
 
-    /// Makes the sender to a follower, and remembers it.
+    /// Creates the appender for a follower and remembers it.
     PushingAppender add(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
         PushingAppender appender =
                 new PushingAppender(
@@ -76,17 +83,19 @@ public final class LogAppenders {
         return appender;
     }
 
-    /// The newest sender to a follower, or null.
+    /// Returns the latest appender for a follower, or null.
     public @Nullable PushingAppender get(String raftId) {
         return newest.get(raftId);
     }
 
-    /// The senders of the newest leadership, if there was one; some to former members may be among them.
+    /// Returns the appenders from this node's latest term as leader, if there was one. They may
+    /// include appenders for former members.
     Collection<PushingAppender> all() {
         return newest.values();
     }
 
-    /// The followers of the newest leadership, if there was one; former members may be among them.
+    /// Returns the followers from this node's latest term as leader, if there was one. They may
+    /// include former members.
     public List<Follower> followers() {
         return newest.values().stream().map(LogAppenders::of).toList();
     }

@@ -12,23 +12,25 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 
-/// Who is in a group.
+/// The voters and listeners of a Raft group, as an immutable value. "Listener" is Ratis' term for a
+/// learner.
 ///
-/// @param listeners those that have the data and don't vote
+/// @param listeners the members that replicate the data but do not vote
 public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
     public MemberSet {
         voters = List.copyOf(voters);
         listeners = List.copyOf(listeners);
     }
 
-    /// Those of now; while a change is under way, those that are to be.
+    /// Returns the members of a configuration. During a membership change, returns the target
+    /// members.
     public static MemberSet of(RaftConfiguration configuration) {
         return new MemberSet(
                 List.copyOf(configuration.getCurrentPeers(RaftPeerRole.FOLLOWER)),
                 List.copyOf(configuration.getCurrentPeers(RaftPeerRole.LISTENER)));
     }
 
-    /// Whether no change is under way.
+    /// Returns whether no membership change is in progress.
     public static boolean areSettled(RaftConfiguration configuration) {
         // There always is a voter.
         return configuration.getPreviousPeers().isEmpty();
@@ -38,12 +40,12 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
         return RaftId.parse(peer.getId().toString()).node();
     }
 
-    /// Those in one role.
+    /// Returns the listeners if `listener` is true, and the voters otherwise.
     public List<RaftPeer> in(boolean listener) {
         return listener ? listeners : voters;
     }
 
-    /// The identities of all.
+    /// Returns the Raft identities of all members.
     public Set<String> raftIds() {
         return Stream.concat(voters.stream(), listeners.stream())
                 .map(peer -> peer.getId().toString())
@@ -56,10 +58,13 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
                 listeners.stream().filter(p -> !p.getId().equals(peer.getId())).toList());
     }
 
-    /// The same members where they are now; empty if they are there. Ratis takes a change of addresses alone for none, so all get another
-    /// priority, which has to be the same for all: else they would hand leadership to the highest.
+    /// Returns the same members with updated addresses, or empty if no address changes.
     ///
-    /// @param addresses "host:port" by node id; who isn't named stays
+    /// Ratis ignores a configuration change that changes only addresses, so the members' priority
+    /// is changed too. All members must have the same priority, or leadership would be transferred
+    /// to the member with the highest.
+    ///
+    /// @param addresses "host:port" by node id; a member that is not listed keeps its address
     public Optional<MemberSet> at(Map<String, String> addresses) {
         boolean moved =
                 Stream.concat(voters.stream(), listeners.stream())
@@ -88,7 +93,7 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
         return addresses.getOrDefault(nodeOf(peer), peer.getAddress());
     }
 
-    /// The one that all members have.
+    /// Returns the priority that all members share.
     private int priority() {
         return voters.getFirst().getPriority();
     }
@@ -108,7 +113,8 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
         return nodeOf(one).equals(nodeOf(other)) || one.getAddress().equals(other.getAddress());
     }
 
-    /// Returns these members and one more, which replaces other identities of its node in that role.
+    /// Returns these members plus `peer` in the given role. The peer replaces any other Raft
+    /// identity of the same node in that role.
     public MemberSet with(RaftPeer peer, boolean listener) {
         List<RaftPeer> changed = new ArrayList<>(in(listener));
         changed.removeIf(p -> isSameNode(p, peer));
@@ -116,7 +122,7 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
         return listener ? new MemberSet(voters, changed) : new MemberSet(changed, listeners);
     }
 
-    /// For the log.
+    /// Returns a description for log messages.
     @Override
     public String toString() {
         return listeners.isEmpty() ? voters.toString() : voters + " and the listeners " + listeners;

@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Logs one line when a follower of this node stops responding and one when it responds again,
-/// however many groups the two nodes share. Belongs to the Raft ticker.
+/// however many Raft groups the two nodes share. Used by the Raft ticker thread only.
 final class PeerAvailability {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAvailability.class);
 

@@ -20,9 +20,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Ratis' connections to its peers, each to the address that it heard of last. By itself it stays with the first one as long as the
-/// process lives (`PeerProxyMap.computeIfAbsent`, Ratis 3.3.0), so that a member that has moved would be cut off, and so would a new one
-/// that reads former addresses in the log. Thread-safe.
+/// Manages Ratis' connections to its peers, and keeps each one pointed at the peer's latest known
+/// address. Thread-safe.
+///
+/// On its own, Ratis keeps a peer's first address for the life of the process
+/// (`PeerProxyMap.computeIfAbsent`, Ratis 3.3.0). A member that has moved would be cut off, and so
+/// would a joining member that reads outdated addresses from the log.
 final class PeerChannels {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannels.class);
 
@@ -36,12 +39,15 @@ final class PeerChannels {
     private final Supplier<PeerProxyMap<? extends Closeable>> ratis;
     private final Map<RaftPeerId, RaftPeer> newest = new ConcurrentHashMap<>();
 
-    /// @param ratis its connections, asked for once its server is made
+    /// Creates the manager.
+    ///
+    /// @param ratis supplies Ratis' connections; called only after the Ratis server is built
     PeerChannels(Supplier<PeerProxyMap<? extends Closeable>> ratis) {
         this.ratis = ratis;
     }
 
-    /// Ratis has heard of peers. Doesn't block: Ratis may hold its locks.
+    /// Records peers that Ratis has learned of, and reconnects to those whose address has changed.
+    /// Does not block, because Ratis may hold its locks.
     void heard(Collection<RaftPeer> peers) {
         for (RaftPeer peer : peers) {
             RaftPeer before = newest.put(peer.getId(), peer);
@@ -58,12 +64,13 @@ final class PeerChannels {
                 .forEach(peer -> connectAnew(peer.getId()));
     }
 
-    /// All that Ratis has heard of, former members among them.
+    /// Returns all peers that Ratis has learned of, including former members.
     Collection<RaftPeer> peers() {
         return newest.values();
     }
 
-    /// Returns the connection for entries, snapshots and votes, or null if it is neither open nor opening.
+    /// Returns the connection for entries, snapshots and votes, or null if it is neither open nor
+    /// opening.
     @Nullable ManagedChannel openForData(RaftPeerId id) {
         return open(id, RatisInternals.CHANNEL);
     }
@@ -83,7 +90,7 @@ final class PeerChannels {
         }
     }
 
-    /// Ends the pause that connections take after each failure, up to two minutes.
+    /// Resets the backoff that follows each failure to connect, which can last up to two minutes.
     void tryNow(RaftPeerId id) throws IOException {
         channels(ratis.get().getProxy(id)).forEach(ManagedChannel::resetConnectBackoff);
     }
@@ -92,7 +99,8 @@ final class PeerChannels {
         return CHANNELS.stream().map(field -> field.get(client)).toList();
     }
 
-    /// Closes the connections to a peer with all that is under way there, so that Ratis makes new ones. Returns at once.
+    /// Closes the connections to a peer, including all calls in flight, so that Ratis reconnects.
+    /// Returns immediately.
     void connectAnew(RaftPeerId id) {
         Thread.ofVirtual().name("raft-reconnect").start(() -> replace(id));
     }
@@ -100,12 +108,13 @@ final class PeerChannels {
     private synchronized void replace(RaftPeerId id) {
         PeerProxyMap<? extends Closeable> proxies = ratis.get();
         try (Closeable former = proxies.getProxy(id)) {
-            // Who looks for the peer meanwhile waits for this lock.
+            // A thread that looks up the peer meanwhile waits for this lock.
             synchronized (RatisInternals.PEERS_LOCK.get(proxies)) {
                 var _ = RatisInternals.PEERS.get(proxies).remove(id);
                 proxies.addRaftPeers(List.of(Objects.requireNonNull(newest.get(id))));
             }
-            // Ratis would wait 3 s for each to end by itself, which a dead one doesn't.
+            // Ratis would wait 3 s for each connection to end by itself, which a dead one never
+            // does.
             channels(former).forEach(ManagedChannel::shutdownNow);
         } catch (IOException e) {
             LOG.debug("connections are being closed", e);

@@ -30,17 +30,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Sends one follower of a leadership its entries, heartbeats and snapshots, and tells it what is
-/// committed. It replaces Ratis' `GrpcLogAppender`, which bounds requests but not bytes, and stops
+/// Sends the leader's entries, heartbeats, snapshots and commit notifications to one follower, for
+/// one term. It replaces Ratis' `GrpcLogAppender`, which bounds requests but not bytes, and stops
 /// sending heartbeats while entries or a snapshot wait for a slow link.
 ///
-/// Less than [#BYTES_IN_FLIGHT_MAX] and one more request are in flight. A follower that is away gets
-/// only heartbeats. A [FollowerHold] keeps what the follower still needs from being deleted.
+/// The data in flight stays below [#BYTES_IN_FLIGHT_MAX] plus one request. An unreachable follower
+/// gets only heartbeats. A [FollowerHold] keeps the log entries and the checkpoint (a local
+/// snapshot of the state) that the follower still needs from being deleted.
 ///
-/// [#run] has a thread of its own, and only that thread moves the follower's next index. Responses
-/// come on event loops, which only record successes and leave the rest to that thread. The methods
-/// that other classes call are thread-safe and never block. The appender's thread must never take the
-/// server's monitor, because a leader that steps down holds it while it waits for that thread.
+/// [#run] has its own thread, and only that thread moves the follower's next index. Responses
+/// arrive on event loops, which only record successes and leave the rest to that thread. The
+/// methods that other classes call are thread-safe and never block. The appender's thread must
+/// never take the server's monitor, because a leader that steps down holds it while it waits for
+/// that thread.
 final class PushingAppender extends LogAppenderBase {
     private static final Logger LOG = LoggerFactory.getLogger(PushingAppender.class);
 
@@ -74,10 +76,12 @@ final class PushingAppender extends LogAppenderBase {
     /// The newest index that the follower should know to be committed.
     private final AtomicLong wanted = new AtomicLong(-1);
 
-    /// The newest index that it was told of by a heartbeat or by a response to what it forwarded.
+    /// The latest commit index sent to the follower in a heartbeat or in the response to a
+    /// forwarded proposal.
     private final AtomicLong told = new AtomicLong(-1);
 
-    /// Whether the follower gets no entries at present, so that a new entry needn't wake the thread.
+    /// Whether the follower gets no entries at present, so that a new entry needn't wake the
+    /// thread.
     private volatile boolean blocked;
 
     /// Why heartbeats failed last.
@@ -86,7 +90,7 @@ final class PushingAppender extends LogAppenderBase {
     /// The last entry of the snapshot that the follower got, which the log may not have any more.
     private volatile @Nullable TermIndex installed;
 
-    // Of the appender's thread.
+    // Used by the appender's thread only.
     private boolean catchingUpFromSnapshot;
     private boolean unreadable;
 
@@ -171,7 +175,8 @@ final class PushingAppender extends LogAppenderBase {
         getEventAwaitForSignal().signal();
     }
 
-    /// Ratis calls this for each new entry. The thread is woken only if it can send something.
+    /// Wakes the appender's thread if it can send something. Ratis calls this for each appended
+    /// entry.
     @Override
     public void notifyLogAppender() {
         if ((!blocked && hasRoom() && hasAppendEntries()) || hasPush(wanted.get())) {
@@ -250,8 +255,9 @@ final class PushingAppender extends LogAppenderBase {
         }
     }
 
-    /// A follower may lack entries that it has confirmed, if it lost power before it synced them, so
-    /// its match index is no lower bound. What it knows to be committed equals the leader's log.
+    /// Moves the next index back after a rejection. A follower that lost power before an fsync may
+    /// lack entries that it has acknowledged, so its match index is not a lower bound. Up to the
+    /// follower's commit index, its log equals the leader's.
     private void goBack(Rejection rejection) {
         AppendEntriesReplyProto response = rejection.response();
         long next = Math.max(response.getNextIndex(), response.getFollowerCommit() + 1);
@@ -313,8 +319,8 @@ final class PushingAppender extends LogAppenderBase {
                 && entries.requestsInFlight() < REQUESTS_IN_FLIGHT_MAX;
     }
 
-    /// Returns when the window is full or a heartbeat is due, or when the log lacks the next entry: it
-    /// may be purged at any moment, and the next round then sends a snapshot.
+    /// Returns when the window is full or a heartbeat is due, or when the log lacks the next entry:
+    /// it may be purged at any moment, and the next round then sends a snapshot.
     private void sendEntries() throws IOException {
         while (hasRoom() && hasAppendEntries()) {
             long next = getFollower().getNextIndex();
@@ -351,9 +357,9 @@ final class PushingAppender extends LogAppenderBase {
         }
     }
 
-    /// A configuration in which the follower has no vote is sent only when it is committed. Otherwise a
-    /// demoted voter could hold the longest log, unable to stand for election and refusing every other
-    /// candidate. Ratis notifies this appender of the commit.
+    /// A configuration in which the follower has no vote is sent only when it is committed.
+    /// Otherwise a demoted voter could hold the longest log, unable to stand for election and
+    /// refusing every other candidate. Ratis notifies this appender of the commit.
     private boolean isWithheld(LogEntryProto entry) {
         return entry.hasConfigurationEntry()
                 && entry.getIndex() > getRaftLog().getLastCommittedIndex()
@@ -396,13 +402,16 @@ final class PushingAppender extends LogAppenderBase {
         return true;
     }
 
-    /// A follower that has nothing gets the state sooner from a checkpoint than from the whole log.
+    /// Returns whether the follower needs a snapshot. That includes a follower with an empty log,
+    /// which gets the state sooner from a checkpoint than from the whole log.
     @Override
     public boolean shouldInstallSnapshot(boolean hasSnapshot) {
         return super.shouldInstallSnapshot(hasSnapshot) || getFollower().getNextIndex() == 0;
     }
 
-    /// Ratis knows the last entry of the newest checkpoint only.
+    /// Returns the term and index of the entry before `nextIndex`. Unlike Ratis, which knows only
+    /// the last entry of the latest checkpoint, it also knows that of the snapshot that the
+    /// follower got.
     @Override
     public @Nullable TermIndex getPrevious(long nextIndex) {
         TermIndex last = installed;
@@ -411,7 +420,8 @@ final class PushingAppender extends LogAppenderBase {
                 : super.getPrevious(nextIndex);
     }
 
-    /// Whether the follower should be told that `index` is committed, and would believe it.
+    /// Returns whether the follower should be notified that `index` is committed, and would accept
+    /// that.
     private boolean hasPush(long index) {
         FollowerInfo info = getFollower();
         return index > told.get()
@@ -425,7 +435,7 @@ final class PushingAppender extends LogAppenderBase {
         return getFollower().getLastRpcResponseTime().elapsedTimeMs();
     }
 
-    /// Whether the follower has been silent for so long that it would be a candidate.
+    /// Returns whether the follower has been silent for the maximum election timeout.
     private boolean isSilent() {
         return silenceMs() >= getServer().properties().maxRpcTimeoutMs();
     }
@@ -448,7 +458,8 @@ final class PushingAppender extends LogAppenderBase {
         return snapshots.isRunning();
     }
 
-    /// Whether the follower has `index` on disk. If so, the caller tells it that it is committed.
+    /// Returns whether the follower has `index` on disk. If so, the caller must notify the follower
+    /// of the commit, in the response to its forwarded proposal.
     boolean leaveToAnswer(long index) {
         if (getFollower().getMatchIndex() < index) {
             return false;
@@ -457,14 +468,15 @@ final class PushingAppender extends LogAppenderBase {
         return true;
     }
 
-    /// Sends the follower a message that an entry is committed, unless it knows or is away.
+    /// Sends the follower a commit notification, unless it has been notified already or is silent.
     void announce(LogPosition committed) {
         if (committed.index() > told.get() && !isSilent()) {
             teller.tell(follower, committed);
         }
     }
 
-    /// Sends a heartbeat that says that `index` is committed, unless the follower has said it knows.
+    /// Sends a heartbeat with the commit index `index`, unless the follower has reported that
+    /// index.
     void push(long index) {
         if (wanted.getAndAccumulate(index, Math::max) < index) {
             notifyLogAppender();

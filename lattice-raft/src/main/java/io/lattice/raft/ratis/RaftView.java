@@ -15,20 +15,26 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
-/// What can be read of a division at any time, without a lock. Before Ratis has opened it, all that can be said is that this node
-/// doesn't lead, and knows no leader and no term. Thread-safe.
+/// A read-only view of this node's Raft state in one group: its role, term, log indexes and
+/// configuration. It wraps a Ratis division, which is Ratis' object for one member of one group.
+/// Thread-safe, and readable at any time without a lock.
+///
+/// Before Ratis has opened the division, the view reports only that this node is not the leader and
+/// knows no leader and no term.
 public final class RaftView implements LeadershipView {
     private final String raftId;
     private final RaftPeerId peerId;
     private volatile RaftServer.@Nullable Division division;
 
-    /// @param raftId this node's identity
+    /// Creates a view whose division is not open yet.
+    ///
+    /// @param raftId this node's Raft identity
     public RaftView(String raftId) {
         this.raftId = raftId;
         this.peerId = RaftPeerId.valueOf(raftId);
     }
 
-    /// Ratis has opened the division.
+    /// Attaches the division that Ratis has opened.
     public void open(RaftServer.Division opened) {
         division = opened;
     }
@@ -37,9 +43,9 @@ public final class RaftView implements LeadershipView {
         return division != null;
     }
 
-    /// The group as Ratis has it here.
+    /// Returns Ratis' division for this member.
     ///
-    /// @throws IllegalStateException before it is open
+    /// @throws IllegalStateException if the division has not been opened yet
     public RaftServer.Division division() {
         RaftServer.Division opened = division;
         if (opened == null) {
@@ -52,73 +58,77 @@ public final class RaftView implements LeadershipView {
         return division().getInfo();
     }
 
-    /// Whether Ratis has closed the division, or is about to.
+    /// Returns whether Ratis has closed the division or is closing it.
     public boolean isClosing() {
         return info().getLifeCycleState().isClosingOrClosed();
     }
 
-    /// Whether all that the division has is on disk, and Ratis is done with it.
+    /// Returns whether Ratis has finished closing the division, so that all its data is on disk.
     public boolean isClosed() {
         return info().getLifeCycleState() == LifeCycle.State.CLOSED;
     }
 
-    /// This node's identity.
+    /// Returns this node's Raft identity.
     @Override
     public String raftId() {
         return raftId;
     }
 
-    /// This node and its group, as Ratis' metrics call them.
+    /// Returns the name of this node and its group as it appears in Ratis' metrics.
     public String memberId() {
         return division().getMemberId().toString();
     }
 
-    /// The newest term that this node has promised to; 0 before it runs.
+    /// Returns this node's current term, or 0 before the division is open.
     @Override
     public long term() {
         return isOpen() ? info().getCurrentTerm() : 0;
     }
 
-    /// Whether this node leads and has applied everything of earlier terms. It may have been superseded without
-    /// knowing: only the read index can tell.
+    /// Returns whether this node is the leader and has applied all entries of earlier terms. It may
+    /// have been deposed without knowing it. Only a read index request can rule that out.
     @Override
     public boolean isReadyLeader() {
         return leads() && info().isLeaderReady();
     }
 
-    /// Whether this node leads, perhaps without being ready.
+    /// Returns whether this node is the leader, even if it is not ready yet.
     public boolean leads() {
         return isOpen() && info().isLeader();
     }
 
-    /// The leader as far as this node knows, or null.
+    /// Returns the Raft identity of the leader as far as this node knows, or null.
     @Override
     public @Nullable String leader() {
         var leader = isOpen() ? info().getLeaderId() : null;
         return leader == null ? null : leader.toString();
     }
 
-    /// Whether this node is a voter, or is becoming or was one while the configuration changes.
+    /// Returns whether this node is a voter. During a membership change, both the old and the
+    /// target voters count.
     public boolean isVoter() {
         return isVoter(raftId);
     }
 
-    /// The same for any identity.
+    /// Returns whether a Raft identity is a voter. During a membership change, both the old and the
+    /// target voters count.
     public boolean isVoter(String member) {
         return voters().contains(member);
     }
 
-    /// Whether this node is a member of the group that has the data and doesn't vote.
+    /// Returns whether this node is a listener (a learner), which replicates the data but does not
+    /// vote.
     public boolean isListener() {
         return configuration().getPeer(peerId, RaftPeerRole.LISTENER) != null;
     }
 
-    /// Whether this node's log names it as a voter or as a listener.
+    /// Returns whether this node's log lists it as a voter or as a listener.
     public boolean isMember() {
         return addressOf(raftId) != null;
     }
 
-    /// Whether a configuration is committed, and no change of it is under way.
+    /// Returns whether a configuration is committed and is not part of an unfinished membership
+    /// change.
     public boolean isInForce(RaftConfiguration configuration) {
         return MemberSet.areSettled(configuration)
                 && configuration.getLogEntryIndex() <= committedIndex();
@@ -133,45 +143,47 @@ public final class RaftView implements LeadershipView {
         return info().getLastAppliedIndex();
     }
 
-    /// Last index in this node's log, or -1.
+    /// Returns the last index in this node's log, or -1.
     public long lastIndex() {
         TermIndex last = division().getRaftLog().getLastEntryTermIndex();
         return last == null ? -1 : last.getIndex();
     }
 
-    /// Term and index of the last entry that this node has, be it in its log or only in its state; null if there is none.
+    /// Returns the term and index of this node's last entry, from the log or, if the log is empty,
+    /// from the latest snapshot. Returns null if there is none.
     public @Nullable TermIndex lastEntry() {
         TermIndex last = division().getRaftLog().getLastEntryTermIndex();
         SnapshotInfo state = last == null ? division().getStateMachine().getLatestSnapshot() : null;
         return state == null ? last : state.getTermIndex();
     }
 
-    /// Whether entries or a snapshot that a leader sent are being stored, and may change what [#lastEntry] says.
+    /// Returns whether entries or a snapshot from a leader are being stored, which may change the
+    /// result of [#lastEntry].
     public boolean isStoring() {
         return info().getRoleInfoProto().getFollowerInfo().getOutstandingOp() > 0;
     }
 
-    /// Whether this node has anything of the group, in its log or applied.
+    /// Returns whether this node has any entry of the group, in its log or applied to its state.
     public boolean hasHistory() {
         return lastIndex() >= 0 || appliedIndex() >= 0;
     }
 
-    /// Last index that this node has on disk.
+    /// Returns the last index that this node has flushed to disk.
     public long flushedIndex() {
         return division().getRaftLog().getFlushIndex();
     }
 
-    /// First index in this node's log.
+    /// Returns the first index in this node's log.
     public long startIndex() {
         return division().getRaftLog().getStartIndex();
     }
 
-    /// Who is in the group, and whether that is changing.
+    /// Returns the current Raft configuration: the members, and any membership change in progress.
     public RaftConfiguration configuration() {
         return division().getRaftConf();
     }
 
-    /// The Raft address of a member, null if there is no such member.
+    /// Returns the Raft address of a member, or null if there is no such member.
     public @Nullable String addressOf(String raftId) {
         RaftPeer peer =
                 configuration()
@@ -182,7 +194,8 @@ public final class RaftView implements LeadershipView {
         return peer == null ? null : peer.getAddress();
     }
 
-    /// The voters of now, one set, or two of which each needs a majority while the configuration changes.
+    /// Returns the current voters. During a membership change there are two sets, and a quorum
+    /// needs a majority of each.
     @Override
     public Voters voters() {
         RaftConfiguration configuration = configuration();
@@ -190,7 +203,7 @@ public final class RaftView implements LeadershipView {
         return new Voters(ids(configuration.getCurrentPeers()), ids(previous));
     }
 
-    /// Those that have the data and don't vote; while one goes, it is still among them.
+    /// Returns the Raft identities of the listeners, including any whose removal is in progress.
     public List<String> listeners() {
         return ids(configuration().getAllPeers(RaftPeerRole.LISTENER));
     }

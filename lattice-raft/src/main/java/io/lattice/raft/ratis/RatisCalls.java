@@ -27,8 +27,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What this process asks of its own Ratis server, without the network. Thread-safe. Each call may wait for Ratis'
-/// locks, which Ratis holds while it persists a vote.
+/// Makes in-process calls to this node's own Ratis server for one Raft group, such as submitting
+/// entries, opening and closing the group, changing members and transferring leadership.
+///
+/// Thread-safe. Any call may wait for Ratis' locks, which Ratis holds while it persists a vote.
 public final class RatisCalls implements LocalDivision {
     private static final Logger LOG = LoggerFactory.getLogger(RatisCalls.class);
 
@@ -58,8 +60,8 @@ public final class RatisCalls implements LocalDivision {
                         .build();
         CompletableFuture<RaftClientReply> answer;
         try {
-            // The division itself: by way of the server, a call would be handed to a pool and
-            // waited for there.
+            // Calls the division directly. The server would hand the call to a thread pool and wait
+            // for it there.
             answer =
                     ((RaftClientAsynchronousProtocol) division()).submitClientRequestAsync(request);
         } catch (IOException | RuntimeException e) {
@@ -90,7 +92,7 @@ public final class RatisCalls implements LocalDivision {
         commits.tell(position);
     }
 
-    /// This node has stored more of the leader's log.
+    /// Reports that this node has stored more of the leader's log.
     public void stored() {
         commits.release();
     }
@@ -104,8 +106,10 @@ public final class RatisCalls implements LocalDivision {
         }
     }
 
-    /// As a heartbeat that the leader sends would, but without Ratis' lock and pool. Who has a committed entry has all before it, whoever
-    /// leads now. A node that doesn't follow learns it as a leader does.
+    /// Advances the commit index as a heartbeat from the leader would, but without Ratis' lock and
+    /// thread pool. A log that contains a committed entry also contains all entries before it,
+    /// regardless of which node is the leader. A node that is not a follower learns of commits as a
+    /// leader does.
     private void commit(LogPosition position) {
         try {
             RaftServer.Division division = division();
@@ -117,30 +121,33 @@ public final class RatisCalls implements LocalDivision {
                 apply(division, position.index(), position.term());
             }
         } catch (IOException | RuntimeException e) {
-            // It is being closed, or the next heartbeat tells it. Who brings this must go on.
+            // Either the group is closing, or the next heartbeat brings the commit index. The
+            // caller must not fail.
             LOG.debug("{} isn't taken as committed", position, e);
         }
     }
 
-    /// Has a log applied up to an index, as a follower does: a leader would count only entries of its own term.
+    /// Commits and applies the log up to an index, by the follower's rule. The leader's rule would
+    /// count only entries of the current term.
     private static void apply(RaftServer.Division division, long index, long term) {
-        // Before the question, so that a group doesn't open on a Ratis that lacks it.
+        // Resolved before the condition, so that a group never opens on a Ratis that lacks these
+        // fields.
         ApplyThread thread = ApplyThread.of(division);
         if (division.getRaftLog().updateCommitIndex(index, term, false)) {
             thread.wake();
         }
     }
 
-    /// The group on this server.
+    /// Returns Ratis' division, its object for this server's member of the group.
     ///
-    /// @throws IOException if it isn't open
+    /// @throws IOException if the group isn't open
     public RaftServer.Division division() throws IOException {
         return server.getDivision(groupId);
     }
 
-    /// Opens the group on this server, and waits until that is done.
+    /// Opens the group on this server, and waits until it is open.
     ///
-    /// @param fresh whether its files are to be made; else they are there
+    /// @param fresh true to create the group's files, false if they exist
     public void addGroup(RaftGroup group, boolean fresh) throws IOException {
         manage(
                 GroupManagementRequest.newAdd(
@@ -154,10 +161,10 @@ public final class RatisCalls implements LocalDivision {
         MemberRoles.suspendCandidacy(division(), suspended);
     }
 
-    /// Has Ratis take its log for committed up to an index, as the process before this one knew it to be. Else it would learn that from a
-    /// leader only, and apply nothing before.
+    /// Restores the commit index that the previous process knew. Otherwise Ratis would learn the
+    /// index only from a leader, and would apply nothing until then.
     ///
-    /// @param index -1 if nothing is known
+    /// @param index the commit index, or -1 if it is unknown
     public void committedBefore(long index) throws IOException {
         RaftServer.Division division = division();
         apply(division, index, division.getInfo().getCurrentTerm());
@@ -178,7 +185,8 @@ public final class RatisCalls implements LocalDivision {
         }
     }
 
-    /// Ratis wraps what goes wrong while it opens the group's files.
+    /// Waits for a future and unwraps its failure. Ratis wraps errors from opening the group's
+    /// files.
     private static <T> T await(CompletableFuture<T> future) throws IOException {
         try {
             return future.join();
@@ -199,8 +207,8 @@ public final class RatisCalls implements LocalDivision {
         return MemberRoles.changeRole(division, current, changed.voters(), changed.listeners());
     }
 
-    /// Adds, removes or moves members if this node leads and they still are `current`. No member may
-    /// have different roles in the two sets; [#changeRole] does that.
+    /// Adds, removes or moves members if this node is the leader and the members still equal
+    /// `current`. No member may have different roles in the two sets. Use [#changeRole] for that.
     public CompletableFuture<RaftClientReply> changeMembers(MemberSet current, MemberSet changed)
             throws IOException {
         return MemberRoles.reconfigure(
@@ -221,8 +229,9 @@ public final class RatisCalls implements LocalDivision {
 
     /// Gives up leadership.
     ///
-    /// @param newLeader who is to lead; Ratis waits up to 3 s until it has the whole log and is elected, and writes are
-    ///     refused meanwhile. Null: whoever wins the next election, perhaps this node again
+    /// @param newLeader the intended leader. Ratis waits up to 3 s for it to receive the whole log
+    ///     and be elected, and rejects writes meanwhile. If null, this node steps down, and any
+    ///     voter may win the next election, including this node
     public CompletableFuture<RaftClientReply> transferLeadership(@Nullable String newLeader)
             throws IOException {
         return server.transferLeadershipAsync(

@@ -12,13 +12,16 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/// Ratis' settings, each with the reason where it isn't Ratis' own default.
+/// Builds the configuration properties of the Ratis server. Settings that differ from Ratis'
+/// defaults have a comment with the reason.
 public final class RatisProperties {
-    /// The largest entry that fits an append. A batch of the configured size, or one request of the largest size,
-    /// has to fit with room to spare: an entry that is too large makes the leader step down.
+    /// The largest entry that fits an append. A batch of the configured size, or one request of the
+    /// largest size, has to fit with room to spare: an entry that is too large makes the leader
+    /// step down.
     static final int ENTRY_BYTES_MAX = 8 << 20;
 
-    /// Entries that Ratis lets be under way, by its count; it doesn't always count down.
+    /// The maximum number of entries in flight, by Ratis' own count. Ratis sometimes fails to
+    /// decrement that count.
     public static final int PERMITS = 2048;
 
     private static final int MESSAGE_BYTES_MAX = 64 << 20;
@@ -38,7 +41,7 @@ public final class RatisProperties {
         // Replies are empty, and nothing is ever sent again under the same id: the cache only costs
         // heap.
         RaftServerConfigKeys.RetryCache.setExpiryTime(p, seconds(2));
-        // Reads go through our own fence.
+        // Reads use Lattice's own read index.
         RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.DEFAULT);
         RaftServerConfigKeys.Read.setLeaderLeaseEnabled(p, false);
         return p;
@@ -84,9 +87,8 @@ public final class RatisProperties {
         // Either of these would advance past a failed sync.
         RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
         RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
-        // Composing orders appends by two more threads, and confirms what isn't stored.
-        // SerializedAppends
-        // orders them.
+        // Composing orders appends with two more threads, and acknowledges entries that are not
+        // stored. SerializedAppends orders them instead.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
         RaftServerConfigKeys.Log.setCorruptionPolicy(
                 p, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
@@ -94,15 +96,15 @@ public final class RatisProperties {
         RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
         // Otherwise a dead peer pins the log for ever.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
-        // The state machine says what can go, by bytes too; by default Ratis keeps what is less
-        // than 1,024 entries.
+        // The state machine decides what can be purged, also by size. By default Ratis skips a
+        // purge of fewer than 1,024 entries.
         RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, 0);
         RaftServerConfigKeys.Log.setPurgeGap(p, 1);
-        // By default the thread that applies waits in a fair lock, for each entry, behind those
-        // that append or raise the commit index: a node that replays its log under load gets no
-        // further than these. The log's parts have locks of their own. The one reader that needs
-        // this one is a leader that commits (`getEntries`), and it holds the server's monitor, as
-        // whoever appends to a leader's log does (Ratis 3.3.0).
+        // By default the apply thread takes a fair lock for each entry, and queues behind the
+        // threads that append or raise the commit index. A node that replays its log under load
+        // would then advance no faster than they do. The log's components have their own locks. The
+        // only reader that needs this lock is a leader that commits (`getEntries`). It holds the
+        // server's monitor, as does every thread that appends to a leader's log (Ratis 3.3.0).
         RaftServerConfigKeys.Log.setReadLockEnabled(p, false);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                 p, SizeInBytes.valueOf(ENTRY_BYTES_MAX));
@@ -124,8 +126,8 @@ public final class RatisProperties {
         return TimeDuration.valueOf(seconds, TimeUnit.SECONDS);
     }
 
-    /// Takes a folder's name as it is. Ratis would take a comma for the end of a folder and `${…}` for a variable, and keep the log
-    /// somewhere else.
+    /// Ratis properties that take directory names literally. Ratis would treat a comma as a
+    /// separator and `${…}` as a variable, and would keep the log in the wrong place.
     private static final class PlainFolders extends RaftProperties {
         @Override
         public File getFile(String name, File defaultValue) {
@@ -133,7 +135,7 @@ public final class RatisProperties {
             return folder == null ? defaultValue : new File(folder);
         }
 
-        /// Only one folder is ever set.
+        /// Returns the value as a single directory, because only one is ever set.
         @Override
         public List<File> getFiles(String name, List<File> defaultValue) {
             String folder = getRaw(name);

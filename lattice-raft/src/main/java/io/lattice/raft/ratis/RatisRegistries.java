@@ -28,15 +28,17 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps Ratis' metrics in dropwizard registries. Ratis finds it as a service, and makes one for the process. The log's syncs
-/// are also counted in buckets, which dropwizard's timers don't have. Thread-safe.
+/// Stores Ratis' metrics in Dropwizard registries. Ratis discovers this class as a service provider
+/// and creates one instance per process. The log's fsync durations are also recorded in histogram
+/// buckets, which Dropwizard's timers lack. Thread-safe.
 public final class RatisRegistries extends MetricRegistries {
     private static final String LOG_WORKER = "log_worker";
     private static final String LOG_APPENDER = "log_appender";
     private static final String SYNC_TIME = "syncTime";
 
-    /// A timer's quantiles are those of so many of its last durations. Ratis takes a dozen for each entry, and dropwizard's usual
-    /// reservoir keeps them in a sorted map.
+    /// The number of recent durations from which a timer computes its quantiles. Ratis records
+    /// about a dozen durations for each entry, and Dropwizard's default reservoir would keep them
+    /// in a sorted map.
     private static final int SAMPLES = 512;
 
     private static final Pattern MEMBER_GROUP = Pattern.compile("@group-([0-9A-F]+)");
@@ -45,7 +47,7 @@ public final class RatisRegistries extends MetricRegistries {
     private final List<Consumer<RatisMetricRegistry>> creations = new CopyOnWriteArrayList<>();
     private final List<Consumer<RatisMetricRegistry>> removals = new CopyOnWriteArrayList<>();
 
-    /// What Ratis measures as of now.
+    /// Returns all of Ratis' current metric registries.
     public static List<LibraryMetrics> all() {
         return own().registries.values().stream()
                 .map(r ->
@@ -53,9 +55,9 @@ public final class RatisRegistries extends MetricRegistries {
                 .toList();
     }
 
-    /// How long the syncs of a member's log took, since it was opened.
+    /// Returns the histogram of fsync durations of a member's log since the log was opened.
     ///
-    /// @param member identity and group
+    /// @param member the member's Raft identity and group, as Ratis' metrics name them
     public static DurationHistogram syncs(String member) {
         return own().registries.values().stream()
                 .filter(r -> r.isOf(LOG_WORKER, member))
@@ -64,7 +66,8 @@ public final class RatisRegistries extends MetricRegistries {
                 .orElseGet(DurationHistogram::ofDisk);
     }
 
-    /// The last index that a follower is known to have, by a leading member's appender for it; null if there is none.
+    /// Returns the last index that a follower is known to have, according to the leader's appender
+    /// for it. Returns null if there is no such appender.
     public static @Nullable Long matchIndex(String leader, String follower) {
         for (Registry registry : own().registries.values()) {
             if (registry.isOf(LOG_APPENDER, leader)) {
@@ -142,19 +145,19 @@ public final class RatisRegistries extends MetricRegistries {
         removals.remove(removed);
     }
 
-    /// Not served: the telemetry port is the one way out.
+    /// Always throws, because metrics are exported only on the telemetry port.
     @Override
     public void enableJmxReporter() {
         throw new UnsupportedOperationException("metrics are served on the telemetry port");
     }
 
-    /// Not served: the telemetry port is the one way out.
+    /// Always throws, because metrics are exported only on the telemetry port.
     @Override
     public void enableConsoleReporter(TimeDuration interval) {
         throw new UnsupportedOperationException("metrics are served on the telemetry port");
     }
 
-    /// One of Ratis' registries.
+    /// One of Ratis' metric registries, backed by a Dropwizard registry.
     private static final class Registry implements RatisMetricRegistry {
         private final MetricRegistryInfo info;
         private final MetricRegistry metrics = new MetricRegistry();
@@ -164,7 +167,8 @@ public final class RatisRegistries extends MetricRegistries {
             this.info = info;
         }
 
-        /// The group in the prefix, as Ratis shortens its id; empty for what isn't of a group.
+        /// Returns the group id in the prefix, in Ratis' short form. Returns an empty string if the
+        /// registry belongs to no group.
         private String group() {
             Matcher member = MEMBER_GROUP.matcher(info.getPrefix());
             return member.find() ? member.group(1) : "";
@@ -199,7 +203,8 @@ public final class RatisRegistries extends MetricRegistries {
             return metrics.remove(name);
         }
 
-        /// A later supplier of the same name takes the place of the earlier one, whose object is gone.
+        /// Registers a gauge. It replaces any earlier gauge of the same name, whose source object
+        /// is gone.
         @Override
         public <T> void gauge(String name, Supplier<Supplier<T>> supplier) {
             Supplier<T> value = Objects.requireNonNull(supplier.get());

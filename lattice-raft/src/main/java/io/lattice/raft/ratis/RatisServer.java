@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Ratis in this process, with its port and all that we put in its way. It begins without any group. Started and stopped once;
-/// thread-safe in between.
+/// The Ratis server of this process, with its port and Lattice's customizations of its transport.
+/// It starts without any Raft group. It is started once and stopped once, and is thread-safe in
+/// between.
 public final class RatisServer {
     private static final Logger LOG = LoggerFactory.getLogger(RatisServer.class);
 
@@ -49,47 +50,54 @@ public final class RatisServer {
     /// How long connections may take to close once the groups are closed.
     private static final long CONNECTIONS_PATIENCE_MS = 1_000;
 
-    /// Where Ratis finds no groups while it starts.
+    /// The name of a folder without groups, which Ratis scans at startup.
     private static final String NOWHERE = "none";
 
     private final RaftServer server;
     private final DeadConnections dead;
     private final PeerAvailability availability;
 
-    /// This process' members of groups. Called on any thread.
+    /// Gives the Ratis server access to this process's members of Raft groups. Called on any
+    /// thread.
     public interface Groups {
-        /// Whether other nodes may ask a group's member for votes.
+        /// Returns whether other nodes may request votes from this process's member of a group.
         boolean isOpen(UUID group);
 
-        /// Of a group that this process has, or is about to have.
+        /// Returns the state machine of a group that is open or being opened.
         LatticeStateMachine stateMachine(RaftGroupId group);
 
-        /// Of a group that this process has, or is about to have.
+        /// Returns the log appenders of a group that is open or being opened.
         LogAppenders appenders(RaftGroupId group);
 
-        /// Of all groups that this process has.
+        /// Returns the log appenders of all groups in this process.
         List<LogAppenders> allAppenders();
 
-        /// Whether this node may help to elect a candidate, which may be itself.
+        /// Returns whether this node may help to elect a candidate, which may be itself.
         ///
-        /// @param term of the last entry in the candidate's log
-        /// @param index of that entry
+        /// @param term the term of the last entry in the candidate's log
+        /// @param index the index of that entry
         boolean maySupport(RaftGroupId group, long term, long index);
 
-        /// A group's log has grown on disk, as a follower's. Doesn't block.
+        /// Reports that this node, as a follower, has written more of a group's log to disk. Does
+        /// not block.
         void stored(RaftGroupId group);
 
-        /// Who answers for a group, by its 16 bytes; also for one that this process doesn't have.
+        /// Returns the handler of peer requests for a group, given the 16 bytes of its id. There is
+        /// a handler even for a group that this process does not have.
         PeerServer.Handler services(ByteString group);
 
-        /// Reaches the groups' members by their identities, on our own channel.
+        /// Returns the sender that reaches the groups' members by Raft identity, over Lattice's own
+        /// peer channel.
         PeerSender members();
     }
 
-    /// @param raftId this node's identity
-    /// @param walDirectory where the Raft logs are
-    /// @param tls of the port; null for plain text
-    /// @param forgottenAfter how long an append may take ([SerializedAppends])
+    /// Builds the server without starting it.
+    ///
+    /// @param raftId this node's Raft identity
+    /// @param walDirectory the directory of the Raft logs
+    /// @param tls the port's TLS settings, or null for plain text
+    /// @param forgottenAfter the timeout after which an append counts as dropped
+    ///     ([SerializedAppends])
     /// @param fatal ends the process
     public RatisServer(
             String raftId,
@@ -128,8 +136,9 @@ public final class RatisServer {
                         votes,
                         groups::services));
         RaftProperties properties = RatisProperties.of(settings, walDirectory);
-        // Ratis would open each group on disk at once, without its founders, which a log may lack.
-        // They are opened one by one, so it is shown the folder only when it has looked.
+        // Ratis would immediately open every group on disk, without the founding members, which a
+        // log may lack. Lattice opens the groups one by one, so Ratis gets the real directory only
+        // after its scan.
         var directories = RaftServerConfigKeys.storageDir(properties);
         RaftServerConfigKeys.setStorageDir(
                 properties, List.of(walDirectory.resolve(NOWHERE).toFile()));
@@ -153,7 +162,7 @@ public final class RatisServer {
         tls.schemes().onChange(DurableVoteRpc.of(rpc).channels()::reconnect);
     }
 
-    /// Ratis wraps what goes wrong while it starts.
+    /// Starts the server, and unwraps the exceptions that Ratis wraps during startup.
     public void start() throws IOException {
         try {
             server.start();
@@ -168,13 +177,14 @@ public final class RatisServer {
         availability.tick(nowNanos);
     }
 
-    /// What can be asked of it for a group.
+    /// Returns an object for in-process calls to this server for one group.
     public RatisCalls calls(RaftGroupId group) {
         return new RatisCalls(server, group);
     }
 
-    /// Closes Ratis, and leaves behind what it waits for after its groups are closed and on disk: 3 s for each connection on which
-    /// a stream is still open, as it is to a follower that doesn't respond.
+    /// Closes Ratis. Once the groups are closed and on disk, this method waits only briefly for the
+    /// rest of the shutdown. Ratis itself waits 3 s for each connection with an open stream, such
+    /// as one to an unresponsive follower.
     ///
     /// @param groupsClosed whether all groups are closed
     public void close(BooleanSupplier groupsClosed) throws IOException {
@@ -205,7 +215,8 @@ public final class RatisServer {
         }
     }
 
-    /// The server doesn't wait for a group that was already closing by itself, as one does whose log fails: it still writes.
+    /// Waits until all groups are closed. The server does not wait for a group that was already
+    /// closing by itself, for example after a log failure, and such a group may still write.
     private static void awaitGroups(BooleanSupplier groupsClosed, CompletableFuture<Void> server)
             throws InterruptedException {
         long patienceMs = GROUPS_PATIENCE_MS;

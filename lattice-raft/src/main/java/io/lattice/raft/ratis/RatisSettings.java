@@ -4,17 +4,20 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 
-/// What Ratis is told of the configuration.
+/// The part of a node's configuration that applies to the Ratis server and its Raft logs.
 ///
-/// @param alone whether this node is the only voter of all its groups, and has nobody to wait for
-/// @param bindHost local address to listen on; empty for all
-/// @param bindPort local port for Raft and for the channel between the nodes
-/// @param moreBinds where that port listens besides
-/// @param electionTimeoutMin shortest silence of a leader after which a follower campaigns
-/// @param electionTimeoutMax longest such silence
-/// @param segmentSizeBytes size at which a log segment is closed
-/// @param logRetainedEntries entries kept behind a snapshot, so that a short absence needs no snapshot
-/// @param syncPause how long after a write the log is synced if nobody waits for that
+/// @param alone whether this node is the only voter of all its groups, and so need not wait for
+///     other nodes
+/// @param bindHost the local address to listen on; empty for all addresses
+/// @param bindPort the local port for Raft and for Lattice's own peer channel
+/// @param moreBinds additional addresses on which the Raft port listens
+/// @param electionTimeoutMin the shortest silence of the leader after which a follower campaigns
+/// @param electionTimeoutMax the longest such silence
+/// @param segmentSizeBytes the size at which a log segment is closed
+/// @param logRetainedEntries the number of entries kept in the log although a snapshot covers them,
+///     so that a follower needs no snapshot after a short absence
+/// @param syncPause the delay between a write and the log's fsync if no acknowledgement waits for
+///     that fsync
 public record RatisSettings(
         boolean alone,
         String bindHost,
@@ -25,7 +28,7 @@ public record RatisSettings(
         long segmentSizeBytes,
         long logRetainedEntries,
         Duration syncPause) {
-    /// The pause of a node in operation.
+    /// The `syncPause` that a node uses in production.
     public static final Duration SYNC_PAUSE = Duration.ofMillis(100);
 
     public RatisSettings {

@@ -12,8 +12,9 @@ import io.lattice.raft.peer.PeerTraffic;
 import java.util.List;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 
-/// Counts the calls on Ratis' channels in [PeerTraffic]. Ratis has no setting for an interceptor, so
-/// this one is put on every channel of the process and ignores other services. Thread-safe.
+/// A gRPC client interceptor that records the traffic of Ratis' calls in [PeerTraffic]. Ratis has
+/// no setting for an interceptor, so this one is installed on every channel of the process and
+/// ignores other services. Thread-safe.
 final class RatisTraffic implements ClientInterceptor {
     private static boolean installed; // guarded by the class
 

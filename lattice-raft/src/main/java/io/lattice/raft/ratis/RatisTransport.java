@@ -17,15 +17,16 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 
-/// Ratis over gRPC, with what we put in its way: senders that push commits, appends that take turns, and candidates whose own vote is
-/// durable before they ask for others.
+/// Customizes Ratis' gRPC transport in three ways. Log appenders push commit notifications to
+/// followers, incoming appends run one at a time in each group, and a candidate makes its own vote
+/// durable before it requests other votes.
 ///
-/// @param appenders of each group: its senders to followers
-/// @param votes of this node
-/// @param elections refuses votes that this node must not give or ask for
-/// @param installing whether a group has a snapshot that came whole but isn't in force yet
-/// @param forgottenAfter how long an append may take ([SerializedAppends])
-/// @param stored told when a group's log has grown on disk
+/// @param appenders returns the log appenders of a group
+/// @param votes makes this node's votes durable
+/// @param elections rejects votes that this node must not grant or request
+/// @param installing whether a group has fully received a snapshot that is not installed yet
+/// @param forgottenAfter the timeout after which an append counts as dropped ([SerializedAppends])
+/// @param stored is called when more of a group's log is on disk
 record RatisTransport(
         Function<RaftGroupId, LogAppenders> appenders,
         StoredVotes votes,
@@ -35,14 +36,14 @@ record RatisTransport(
         Consumer<RaftGroupId> stored) {
     private static final String PARAMETER = "lattice.transport";
 
-    /// Hands this to the factory that Ratis will make by [Type].
+    /// Passes this transport to the factory that Ratis creates through [Type].
     void register(Parameters parameters) {
         parameters.put(PARAMETER, this, RatisTransport.class);
     }
 
-    /// Found by Ratis by its class name.
+    /// The RPC type that selects this transport. Ratis loads it by its class name.
     public static final class Type implements RpcType {
-        /// Called by Ratis, reflectively.
+        /// Creates the type. Ratis calls this constructor by reflection.
         public Type() {}
 
         @Override

@@ -28,34 +28,41 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
-/// Gives a Ratis server one request with log entries at a time in each group; the next when that one is answered.
+/// Serializes incoming AppendEntries requests, so that the Ratis server handles one request with
+/// entries at a time in each group. The next request starts when the previous one has its response.
 ///
-/// Ratis looks at a request under its lock and appends it after, outside of it. Requests that overlap, from one leader
-/// that sends again or from two, meet there, and a follower may then confirm what it doesn't have:
+/// Ratis validates a request under its lock, but appends the entries afterwards, outside the lock.
+/// Overlapping requests, from a leader that retries or from two leaders, race there. A follower may
+/// then acknowledge entries that it does not have:
 ///
-/// - An entry that is in the log's cache counts as stored before it is synced, so the repetition of a request is confirmed
-///   at once.
-/// - Entries that a former leader sent may be appended after the new leader's were, and cut them off.
-/// - With Ratis' composing of appends, a request that begins where one that is being appended begins is taken for that one,
-///   whatever its end and its terms are, and confirmed up to its own end (`ServerImplUtils.NavigableIndices`, Ratis 3.3.0).
-///   It is off.
+/// - An entry in the log's cache counts as stored before it is fsynced, so a retried request is
+///   acknowledged immediately.
+/// - Entries from a former leader may be appended after those of the current leader, and truncate
+///   them.
+/// - Ratis' composing of appends treats a request as a duplicate if it starts at the same index as
+///   one that is being appended, regardless of its last index and its terms. It then acknowledges
+///   the request up to its own last index (`ServerImplUtils.NavigableIndices`, Ratis 3.3.0). That
+///   feature is turned off.
 ///
-/// A snapshot's parts wait until the former snapshot is in force: Ratis would forget one that comes whole before that.
+/// Snapshot chunks wait until the previous snapshot is installed. Ratis would forget a snapshot
+/// that arrives completely before then.
 ///
-/// A request that changes this node's role or term waits in Ratis for a sync and for the end of the election that this node has under
-/// way, which may need answers that come on the thread that brought the request. It is looked at on a thread of its own.
+/// A request that changes this node's role or term is handled on its own thread. Inside Ratis it
+/// waits for an fsync and for the end of any election that this node is running, and that election
+/// may need responses that arrive on the thread that delivered the request.
 ///
-/// [Confirmations] appends, and says what is confirmed.
+/// [Confirmations] performs the appends and decides what is acknowledged.
 ///
-/// Heartbeats don't wait for turns. Nothing is lost by taking turns: the leader proposes one entry at a time anyway, and a
-/// follower that catches up has the next request at hand. A request that finds too many waiting fails, and the leader
-/// sends it again.
+/// Heartbeats bypass the queue. Serializing costs no throughput: the leader proposes one entry at a
+/// time anyway, and a follower that is catching up has the next request queued. If the queue is
+/// full, a request fails and the leader retries it.
 final class SerializedAppends {
-    /// More than a leader leaves unanswered, so only repetitions can fill it.
+    /// The maximum length of a group's queue. It exceeds a leader's requests in flight, so only
+    /// retries can fill it.
     static final int WAITING_MAX = 32;
 
-    /// No request joins those that wait once they have this size. A leader of an earlier version
-    /// leaves up to 64 MiB unanswered.
+    /// The size at which a group's queue accepts no more requests. A leader of an earlier version
+    /// has up to 64 MiB in flight.
     static final long WAITING_BYTES_MAX = 16 << 20;
 
     private static final Duration SNAPSHOT_PATIENCE = Duration.ofSeconds(5);
@@ -68,10 +75,11 @@ final class SerializedAppends {
     private final Consumer<RaftGroupId> stored;
     private final Confirmations confirmations;
 
-    /// What waits in each group that is appending.
+    /// The queue of each group that is appending.
     private final Map<RaftGroupId, Turns> busy = new HashMap<>();
 
-    /// The turns of a group, from a request that found it idle on.
+    /// The queue of one group's waiting requests. It exists from the arrival of a request at an
+    /// idle group until the group is idle again.
     private static final class Turns {
         private final Queue<Waiting> waiting = new ArrayDeque<>();
         private long sinceNanos = System.nanoTime();
@@ -97,13 +105,14 @@ final class SerializedAppends {
         this.forgottenAfter = forgottenAfter;
     }
 
-    /// The server as the network should see it.
+    /// Wraps a server in the proxy that the network layer is to call.
     ///
-    /// @param elections refuses votes that this node must not give
-    /// @param installing whether a group has a snapshot that came whole but isn't in force yet
-    /// @param forgottenAfter how long an append may take: Ratis drops what it has to append when it takes up a snapshot or closes a
-    ///     group, and never answers
-    /// @param stored told when a group's log has grown on disk; must not block
+    /// @param elections rejects votes that this node must not grant
+    /// @param installing whether a group has fully received a snapshot that is not installed yet
+    /// @param forgottenAfter the timeout after which an append counts as dropped. Ratis drops
+    ///     pending appends when it installs a snapshot or closes a group, and never responds to
+    ///     them
+    /// @param stored is called when more of a group's log is on disk; must not block
     static RaftServer before(
             RaftServer server,
             ElectionGuard elections,
@@ -205,8 +214,9 @@ final class SerializedAppends {
         return reply;
     }
 
-    /// What a group that isn't ready would refuse is left to the caller's thread: Ratis tells a leader of a heartbeat's failure only
-    /// if it is thrown.
+    /// Returns whether a request changes this node's role or term. Returns false if the group is
+    /// not running, so that the rejection happens on the caller's thread: Ratis reports a
+    /// heartbeat's failure to the leader only if it is thrown.
     private boolean changesRole(RaftGroupId group, AppendEntriesRequestProto request)
             throws IOException {
         DivisionInfo info = server.getDivision(group).getInfo();
@@ -224,7 +234,7 @@ final class SerializedAppends {
         return System.nanoTime() - turns.sinceNanos > forgottenAfter.toNanos();
     }
 
-    /// Not on this thread: what follows an answer may come back here.
+    /// Fails the queued requests on another thread, because their callbacks may reenter this class.
     private static void fail(Turns turns) {
         IOException forgotten = new IOException("an append before this one was never answered");
         List<Waiting> failed = List.copyOf(turns.waiting);
@@ -233,7 +243,7 @@ final class SerializedAppends {
                 .start(() -> failed.forEach(turn -> turn.reply.completeExceptionally(forgotten)));
     }
 
-    /// The reply's future completes after the next request was let in.
+    /// Starts a request. The returned future completes after the next request has been admitted.
     private CompletableFuture<AppendEntriesReplyProto> start(
             RaftGroupId group, Turns turns, AppendEntriesRequestProto request) throws IOException {
         CompletableFuture<AppendEntriesReplyProto> reply;
@@ -255,7 +265,7 @@ final class SerializedAppends {
         Waiting turn;
         synchronized (busy) {
             if (busy.get(group) != turns) {
-                // It was given up, and is answered after all.
+                // The request had timed out, but got its response after all.
                 return;
             }
             turn = turns.waiting.poll();

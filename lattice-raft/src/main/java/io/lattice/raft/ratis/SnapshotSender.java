@@ -40,13 +40,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One attempt to send a snapshot to a follower: the leader's side of [SnapshotWire].
+/// One attempt by the leader to send a snapshot to a follower, in the protocol that [SnapshotWire]
+/// defines.
 ///
-/// At most [#CHUNKS_IN_FLIGHT_MAX] chunks are in flight, and a chunk is read only when the one
-/// before it has left this process. The transfer may take any time, but fails when the follower
-/// doesn't respond for [#STALL]. The next attempt continues it.
+/// At most [#CHUNKS_IN_FLIGHT_MAX] chunks are in flight, and a chunk is read only when the previous
+/// one has left this process. The transfer may take any amount of time, but fails when the follower
+/// does not respond for [#STALL]. The next attempt resumes where this one stopped.
 ///
-/// [#send] runs on a thread of its own, so that the appender keeps sending heartbeats.
+/// [#send] runs on its own thread, so that the appender keeps sending heartbeats.
 final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto> {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
@@ -66,15 +67,17 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
     private final AwaitForSignal event = new AwaitForSignal(requestId);
     private volatile @Nullable Status closed;
 
-    // Of the sending thread.
+    // Used by the sending thread only.
     private TermIndex last;
     private int sent;
     private int acknowledged;
     private boolean alreadyInstalled;
     private @Nullable Listing received;
 
-    /// @param term of the leadership to which the appender belongs
-    /// @param newest the last entry in the newest checkpoint
+    /// Prepares an attempt.
+    ///
+    /// @param term the term in which the appender's node leads
+    /// @param newest the last entry in the latest checkpoint (a local snapshot of the state)
     SnapshotSender(
             LogAppender appender,
             long term,
@@ -151,7 +154,7 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
         return bytes.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /// Whether the log still has the entries behind a checkpoint.
+    /// Returns whether the log still has the entries that follow a checkpoint.
     private boolean logContinues(TermIndex checkpoint) {
         return appender.getRaftLog().getStartIndex() <= checkpoint.getIndex() + 1;
     }
@@ -221,8 +224,9 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
         return request;
     }
 
-    /// Returns the configuration that goes with the snapshot. Its index is never beyond the snapshot's:
-    /// the follower would drop it at the next append, and go by an outdated one with an up-to-date log.
+    /// Returns the configuration that goes with the snapshot. Its index is never beyond the
+    /// snapshot's: the follower would drop it at the next append, and go by an outdated one with an
+    /// up-to-date log.
     private LogEntryProto configuration(RaftServer.Division server) throws IOException {
         RaftConfiguration members = server.getRaftConf();
         long index = Math.min(members.getLogEntryIndex(), last.getIndex());
@@ -244,8 +248,8 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
         }
         sent++;
         call.sendMessage(request.build());
-        // Responses to chunks put heartbeats off, and the watchdog would take the follower for cut
-        // off.
+        // Responses to chunks postpone heartbeats, so the watchdog would otherwise conclude that
+        // nothing is sent to the follower.
         appender.getFollower().updateLastRpcSendTime(false);
     }
 

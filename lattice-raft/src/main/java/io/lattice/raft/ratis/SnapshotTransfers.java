@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// An appender's attempts to send a snapshot: runs one [SnapshotSender] at a time, with a pause after
-/// each failure. Belongs to the appender's thread.
+/// Manages a log appender's attempts to send a snapshot to its follower. It runs one
+/// [SnapshotSender] at a time, with a backoff after each failure. Used by the appender's thread.
 final class SnapshotTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfers.class);
 
@@ -32,14 +32,16 @@ final class SnapshotTransfers {
     private long failedNanos = System.nanoTime() - SERIES_NANOS;
     private long pauseNanos;
 
-    /// @param term of the leadership to which the appender belongs
+    /// Creates the manager for one appender.
+    ///
+    /// @param term the term in which the appender's node leads
     SnapshotTransfers(LogAppender appender, long term, FollowerChannels channels) {
         this.appender = appender;
         this.term = term;
         this.channels = channels;
     }
 
-    /// Thread-safe.
+    /// Returns whether an attempt has started and its result has not been polled yet. Thread-safe.
     boolean isRunning() {
         return running != null;
     }

@@ -2,14 +2,16 @@ package io.lattice.raft.ratis;
 
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 
-/// What a leader may call committed: what the follower has when it has taken the request, and nothing behind that.
+/// Caps the commit index in an AppendEntries request at the last index that the request proves to
+/// match the leader's log.
 ///
-/// Ratis counts one index too many if the request names no entry before its own. A heartbeat like that would have a follower keep for
-/// ever what a former leader has put at the beginning of its log, and refuse what the others have there.
+/// Ratis counts one index too many if the request has no previous log entry. Such a heartbeat could
+/// make a follower commit the entry that a former leader put at the start of its log. The follower
+/// would keep that entry forever, and reject the entry that the other members have at that index.
 final class VerifiedCommit {
     private VerifiedCommit() {}
 
-    /// The request, claiming no more than it proves.
+    /// Returns the request with its commit index capped.
     static AppendEntriesRequestProto of(AppendEntriesRequestProto request) {
         if (request.hasPreviousLog()) {
             return request;

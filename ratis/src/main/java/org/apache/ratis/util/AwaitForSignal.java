@@ -5,10 +5,12 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.NullMarked;
 
-/// Takes the place of Ratis' own class, which forgets a signal that comes while nobody waits yet. A committed entry would then be applied up to
-/// 100 ms later, and a new one be sent to a follower half an election timeout later.
-///
+/// Lets a thread wait for a signal, and remembers a signal that arrives while no thread is waiting.
 /// Thread-safe.
+///
+/// It replaces Ratis' class of the same name, which loses such a signal. A committed entry would
+/// then be applied up to 100 ms late, and an appended entry would be sent to a follower half an
+/// election timeout late.
 @NullMarked
 public class AwaitForSignal {
     private final String name;
@@ -20,7 +22,7 @@ public class AwaitForSignal {
         this.name = name.toString();
     }
 
-    /// Waits for a signal since the last wait ended.
+    /// Waits for a signal. Returns immediately if one has arrived since the previous wait ended.
     public void await() throws InterruptedException {
         lock.lockInterruptibly();
         try {
@@ -33,7 +35,7 @@ public class AwaitForSignal {
         }
     }
 
-    /// The same for a limited time; true if there was a signal.
+    /// Waits for a signal like [#await()], but with a timeout. Returns true if there was a signal.
     public boolean await(long time, TimeUnit unit) throws InterruptedException {
         lock.lockInterruptibly();
         try {
@@ -49,7 +51,7 @@ public class AwaitForSignal {
         }
     }
 
-    /// Wakes who waits, or else who waits next.
+    /// Wakes a waiting thread. If no thread is waiting, the next wait returns immediately.
     public void signal() {
         lock.lock();
         try {

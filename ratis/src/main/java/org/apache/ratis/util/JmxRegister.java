@@ -4,10 +4,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/// Takes the place of Ratis' own class, with which it would show each group as a JMX bean. The first bean has the JVM make all that it has
-/// itself, which takes a tenth of a start, and nobody looks at Ratis': metrics and the status page have more.
+/// Replaces Ratis' class of the same name with a no-op, so that Ratis does not register each group
+/// as a JMX bean. Registering the first bean makes the JVM create all its platform beans, which
+/// takes a tenth of the startup time. Ratis' beans are not needed, because the metrics and the
+/// status page show more.
 ///
-/// Its package has no package-info, which would speak for all of Ratis' classes there.
+/// This package has no package-info, because that would apply to all of Ratis' classes in the
+/// package.
 @NullMarked
 public class JmxRegister {
     /// Registers nothing.
@@ -17,7 +20,7 @@ public class JmxRegister {
         return null;
     }
 
-    /// Nothing was registered.
+    /// Returns false, because nothing was registered.
     public boolean unregister() {
         return false;
     }

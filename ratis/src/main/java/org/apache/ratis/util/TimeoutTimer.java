@@ -7,10 +7,12 @@ import java.util.function.Consumer;
 import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.NullMarked;
 
-/// Takes the place of Ratis' own class. Ratis sets a timeout for each request to a follower and cancels none, and its class wakes one of eight
-/// threads for each. Here all that end within a tenth of a second run together at its end.
+/// Runs Ratis' timeout tasks on a single thread, in batches. All timeouts that expire within the
+/// same tenth of a second run together at its end. Thread-safe.
 ///
-/// Thread-safe.
+/// It replaces Ratis' class of the same name, which wakes one of eight threads for each timeout.
+/// That is costly, because Ratis sets a timeout for each request to a follower and never cancels
+/// one.
 @NullMarked
 public final class TimeoutTimer implements TimeoutExecutor {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -13,15 +13,16 @@ import org.apache.ratis.util.function.CheckedFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/// Lets the caller choose the TLS context for each peer. Ratis 3.3.0 builds one context for all peers and
-/// gives no access to it, so a cluster could not move to TLS one node at a time.
+/// Lets the caller choose the TLS context for each peer. Ratis 3.3.0 builds one context for all
+/// peers and gives no access to it, so a cluster could not move to TLS one node at a time.
 @NullMarked
 public final class PeerDialing {
     private PeerDialing() {}
 
-    /// Changes how a server connects to its peers. Call it before the server has any.
+    /// Changes how a server connects to its peers. Call it before the server has any peers.
     ///
-    /// @param tls is asked for each new client, with the peer's address; null means plain text
+    /// @param tls returns the TLS context for a peer's address, or null for plain text; called for
+    ///     each client that is created
     public static void install(
             GrpcServicesImpl services,
             RaftProperties properties,

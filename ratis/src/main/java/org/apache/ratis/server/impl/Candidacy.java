@@ -13,13 +13,17 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.NullMarked;
 
-/// A member as its election sees it. Takes the place of the nameless class that Ratis 3.3.0 has for that.
+/// The interface through which Ratis' leader election reads and changes one group member. It
+/// replaces the anonymous class that Ratis 3.3.0 uses for this, and fixes its locking. Thread-safe.
 ///
-/// The election locks this object where it means the member, so it keeps out neither votes nor appends. With Ratis' class it would raise
-/// the term and write the file of term and vote while they do the same, and one of the two writes would be lost: a member could follow
-/// in a term that it hasn't stored, and vote twice after a restart. And votes of one term could make it the leader of the next.
+/// The election synchronizes on this object where it should lock the member, so it excludes neither
+/// vote requests nor appends. With Ratis' class, the election could raise the term and write the
+/// term and vote file while those requests do the same, and one of the two writes would be lost. A
+/// member could then follow in a term that it has not stored, and vote twice after a restart. Votes
+/// from one term could also make it the leader of the next term.
 ///
-/// So what changes term or role takes the member's lock here, and looks whether it still is what the election has seen. Thread-safe.
+/// So the methods here that change the term or the role take the member's lock, and check that the
+/// member is still in the state that the election saw.
 @NullMarked
 final class Candidacy implements LeaderElection.ServerInterface {
     private static final String NO_VOTE = "not a voter";
@@ -27,7 +31,7 @@ final class Candidacy implements LeaderElection.ServerInterface {
     private final RaftServerImpl member;
     private final boolean preVote;
 
-    /// In which this candidacy has asked for votes last. Guarded by the member's monitor.
+    /// The term in which this candidacy last requested votes. Guarded by the member's monitor.
     private long ballotTerm = -1;
 
     Candidacy(RaftServerImpl member, boolean preVote) {
@@ -35,7 +39,9 @@ final class Candidacy implements LeaderElection.ServerInterface {
         this.preVote = preVote;
     }
 
-    /// @throws IOException also if the member is no candidate any more; its election takes that for its end
+    /// Starts a phase of the election under the member's lock.
+    ///
+    /// @throws IOException also if the member is no longer a candidate, which ends its election
     @Override
     public ConfAndTerm initElection(Phase phase) throws IOException {
         synchronized (member) {
@@ -50,7 +56,8 @@ final class Candidacy implements LeaderElection.ServerInterface {
         }
     }
 
-    /// Does nothing if the member has gone on since the votes were counted.
+    /// Makes the member the leader, unless its role or term has changed since the votes were
+    /// counted.
     @Override
     public void changeToLeader() {
         synchronized (member) {
@@ -60,19 +67,20 @@ final class Candidacy implements LeaderElection.ServerInterface {
         }
     }
 
-    /// A member that is being closed keeps its role.
+    /// Returns whether the member is a live candidate. The role alone is not enough, because a
+    /// member that is being closed keeps its role.
     private boolean stands() {
         return isCandidate() && isAlive();
     }
 
     @Override
     public void rejected(long term, ResultAndTerm result) throws IOException {
-        // Completes when the election has ended, whose thread this is.
+        // The future completes when the election has ended, and this is the election's own thread.
         var _ = member.changeToFollowerAndPersistMetadata(term, false, result);
     }
 
-    /// Ends the candidacy of a member that is not a voter. Ratis would close the division, although
-    /// the member may be a listener, or may be joining.
+    /// Ends the candidacy of a member that is not a voter. Ratis would close the division (its
+    /// object for the member), although the member may be a listener (a learner) or may be joining.
     @Override
     public void shutdown() {
         synchronized (member) {

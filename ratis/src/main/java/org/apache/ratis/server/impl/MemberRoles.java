@@ -15,12 +15,12 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.NullMarked;
 
-/// Lets members join a group and change their role while they keep their log, which the API of Ratis
-/// 3.3.0 does not allow.
+/// Lets members join a Raft group, and switch between voter and listener (learner), while they keep
+/// their log. The API of Ratis 3.3.0 does not allow that.
 ///
-/// Every member that does not lead runs as a follower. Only the configuration in the log says whether
-/// it is a voter. [VoteContext] and [Candidacy] complete this. Thread-safe: each method takes the
-/// member's monitor.
+/// Every member except the leader runs in Ratis' follower role. Only the configuration in the log
+/// says whether it is a voter. [VoteContext] and [Candidacy] make the matching changes to
+/// elections. Thread-safe: each method takes the member's monitor.
 @NullMarked
 public final class MemberRoles {
     private static final String REASON = "every member follows";
@@ -37,10 +37,12 @@ public final class MemberRoles {
         }
     }
 
-    /// Makes a division that has just been opened a running follower.
+    /// Turns a division (Ratis' object for one member) that has just been opened into a running
+    /// follower.
     ///
-    /// Ratis leaves a division that its log does not name as a voter either starting or a listener. In
-    /// both states it answers no vote request, although a later configuration may depend on its vote.
+    /// If the log does not list the member as a voter, Ratis leaves it in the starting state or
+    /// makes it a listener. In both cases it responds to no vote request, although a later
+    /// configuration may depend on its vote.
     public static void follow(RaftServer.Division division) {
         RaftServerImpl member = (RaftServerImpl) division;
         LifeCycle lifeCycle = (LifeCycle) LIFE_CYCLE.get(member);
@@ -54,8 +56,8 @@ public final class MemberRoles {
         }
     }
 
-    /// Keeps a member from standing for election, or lets it stand again. A sole voter asks nobody for a
-    /// vote, so refusing vote requests is not enough.
+    /// Keeps a member from standing for election, or lets it stand again. A sole voter asks nobody
+    /// for a vote, so refusing vote requests is not enough.
     public static void suspendCandidacy(RaftServer.Division division, boolean suspended)
             throws IOException {
         RaftServerImpl member = (RaftServerImpl) division;
@@ -90,8 +92,8 @@ public final class MemberRoles {
         }
     }
 
-    /// A leader that was elected in the middle of a removal keeps a sender to the removed member, and
-    /// fails when it starts a second one.
+    /// A leader that was elected in the middle of a removal keeps a sender to the removed member,
+    /// and fails when it starts a second one.
     private static void stopSendersToFormerMembers(
             LeaderStateImpl leader, RaftConfigurationImpl configuration) {
         for (LogAppender sender : leader.getLogAppenders().toList()) {
@@ -118,14 +120,15 @@ public final class MemberRoles {
 
     /// Appends a configuration in which one member has the other role.
     ///
-    /// This is Raft's change of a single server, without a joint configuration. It is safe because the
-    /// voters differ by one, the previous configuration is committed, and the leader has committed an
-    /// entry of its own term. A joint configuration would list the member in both roles, and a leader
-    /// that is elected with such a configuration fails while it starts its senders.
+    /// This is Raft's change of a single server, without a joint configuration. It is safe because
+    /// the voters differ by one, the previous configuration is committed, and the leader has
+    /// committed an entry of its own term. A joint configuration would list the member in both
+    /// roles, and a leader that is elected with such a configuration fails while it starts its
+    /// senders.
     ///
     /// @param expected the configuration from which the caller has derived the new one
-    /// @return whether the entry was appended; false if one of the conditions above does not hold, or
-    ///     if the configuration is no longer the expected one
+    /// @return whether the entry was appended; false if one of the conditions above does not hold,
+    ///     or if the configuration is no longer the expected one
     public static boolean changeRole(
             RaftServer.Division division,
             RaftConfiguration expected,

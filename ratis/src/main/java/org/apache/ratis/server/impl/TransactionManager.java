@@ -7,11 +7,12 @@ import org.apache.ratis.util.MemoizedSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/// Replaces Ratis' own class, which keeps each entry that a follower appends on the heap until the
-/// entry is applied. A follower that catches up faster than it applies would run out of memory.
+/// Replaces Ratis' class of the same name, which keeps each entry that a follower appends on the
+/// heap until the entry is applied. A follower that receives entries faster than it applies them
+/// would run out of memory.
 ///
-/// Lattice stores nothing in a follower's context, so this class keeps none: the context is built
-/// again from the log when the entry is applied. Thread-safe.
+/// Lattice stores nothing in a follower's transaction context, so this class keeps no contexts. The
+/// context is rebuilt from the log when the entry is applied. Thread-safe.
 @NullMarked
 class TransactionManager {
     TransactionManager(Object name) {}

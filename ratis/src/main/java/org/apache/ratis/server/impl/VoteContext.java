@@ -7,13 +7,14 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/// Decides one vote request. Replaces the class of the same name in Ratis 3.3.0.
+/// Decides whether a member grants one vote request. Replaces the class of the same name in Ratis
+/// 3.3.0.
 ///
-/// Ratis refuses a vote if the member's own configuration does not name both the member and the
+/// Ratis refuses a vote unless the member's own configuration lists both the member and the
 /// candidate as voters. That configuration may be older than the candidate's, and without a leader
-/// it never gets newer, so the group can wait forever. In Raft only the candidate's configuration
-/// decides whose votes count (Ongaro's dissertation, section 4.1). Priorities are ignored, because
-/// Lattice gives all members the same.
+/// it is never updated, so the group can wait forever. In Raft, only the candidate's configuration
+/// decides whose votes count (Ongaro's dissertation, section 4.1), and this class follows that
+/// rule. It ignores priorities, because Lattice gives all members the same one.
 ///
 /// The caller holds the member's monitor.
 @NullMarked

@@ -7,11 +7,12 @@ import org.apache.ratis.util.AutoCloseableLock;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/// Replaces Ratis' own policy, which keeps a segment on the heap for each follower that is behind,
-/// and otherwise evicts only one segment at a time.
+/// Decides which Raft log segments are evicted from the in-memory cache. Replaces Ratis' own
+/// policy, which keeps a segment on the heap for each lagging follower, and otherwise evicts only
+/// one segment at a time.
 ///
-/// This policy evicts every segment that is completely on disk, except the one that is applied
-/// next. Followers that are behind are served from the files by [LogReader]. Thread-safe.
+/// This policy evicts every segment that is completely on disk, except the one with the next entry
+/// to apply. [LogReader] serves lagging followers from the files. Thread-safe.
 @NullMarked
 public interface CacheInvalidationPolicy {
     /// Returns the closed segments whose entries are to leave the heap.
@@ -25,7 +26,7 @@ public interface CacheInvalidationPolicy {
             LogSegmentList segments,
             int cachedMax);
 
-    /// The implementation, under the name by which Ratis creates it.
+    /// The implementation of the eviction policy. It has the class name that Ratis instantiates.
     class CacheInvalidationPolicyDefault implements CacheInvalidationPolicy {
         @Override
         public List<LogSegment> evict(
