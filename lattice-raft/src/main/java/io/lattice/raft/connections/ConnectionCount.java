@@ -14,7 +14,8 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Counts the open connections of a port, up to a bound, and says in the log when it refuses some, but not each. Thread-safe.
+/// Counts and limits the open connections of one port, in total and for each owner (the client that
+/// a connection is attributed to). Rejected connections are logged at a limited rate. Thread-safe.
 public final class ConnectionCount {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionCount.class);
     private static final long REPORT_NANOS = Duration.ofSeconds(10).toNanos();
@@ -22,7 +23,7 @@ public final class ConnectionCount {
     /// An owner may hold this many connections for each one that stays free.
     private static final int HELD_PER_FREE = 3;
 
-    /// A handshake that has taken this long is closed if its place is needed.
+    /// A TLS handshake that has taken this long is closed if its connection slot is needed.
     private static final long HANDSHAKE_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final String port;
@@ -38,18 +39,20 @@ public final class ConnectionCount {
     /// When each unfinished TLS handshake began, oldest first. Guarded by this.
     private final SequencedMap<Channel, Long> handshakes = new LinkedHashMap<>();
 
-    /// @param port its name in the log
-    /// @param max how many may be open
-    /// @param bound what decides that, for the log
+    /// Creates the counter of one port.
+    ///
+    /// @param port the port's name in log messages
+    /// @param max the maximum number of open connections
+    /// @param bound what determines that maximum, for log messages
     public ConnectionCount(String port, int max, String bound) {
         this.port = port;
         this.max = max;
         this.bound = bound;
     }
 
-    /// Counts a connection until it is closed.
+    /// Admits a connection and counts it until it is closed.
     ///
-    /// @return false if there are too many; it isn't counted
+    /// @return false if the limit is reached; the connection is then not counted
     public boolean enter(Channel channel) {
         for (Channel stalled : takeStalledHandshakes()) {
             var _ = stalled.close();
@@ -65,8 +68,8 @@ public final class ConnectionCount {
         return true;
     }
 
-    /// Notes that a connection has begun its TLS handshake. Such connections have no owner yet, and
-    /// together they get the share of one owner.
+    /// Records that a connection has begun its TLS handshake. Such connections have no owner yet,
+    /// and together they get the same share of the limit as one owner.
     public void handshakeBegan(Channel channel) {
         synchronized (this) {
             handshakes.put(channel, System.nanoTime());
@@ -91,10 +94,11 @@ public final class ConnectionCount {
         return stalled;
     }
 
-    /// Counts a connection that has entered against its owner, until it is closed. An owner may hold three
-    /// quarters of what the others leave, so some connections always remain for the next one.
+    /// Counts an admitted connection against its owner until it is closed. An owner may hold three
+    /// quarters of the slots that the other owners leave free, so some always remain for the next
+    /// owner.
     ///
-    /// @return false if the owner has too many
+    /// @return false if the owner has too many connections
     public boolean assign(Channel channel, String owner) {
         int held;
         boolean allowed;
@@ -135,7 +139,7 @@ public final class ConnectionCount {
         }
     }
 
-    /// How many are open.
+    /// Returns the number of open connections.
     public int open() {
         return open.get();
     }

@@ -13,8 +13,9 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.lang.reflect.Field;
 import java.util.List;
 
-/// Creates listening sockets that close surplus connections on the thread that accepts them. In the queue
-/// of a busy event loop those connections would use up the files that the log and the store need.
+/// Creates listening sockets that close connections over the limit directly on the accepting
+/// thread. If those connections waited in the queue of a busy event loop, they would use up the
+/// file descriptors that the log and the store need.
 ///
 /// The sockets use epoll where it is available, as gRPC's own do. Thread-safe.
 public record CountedListeners(ConnectionCount count) implements ChannelFactory<ServerChannel> {
@@ -38,8 +39,9 @@ public record CountedListeners(ConnectionCount count) implements ChannelFactory<
         return listener;
     }
 
-    /// Makes a server that keeps gRPC's shared event loops use these sockets. gRPC takes other sockets only
-    /// together with other loops, and does not expose its own. So their pools are wrapped.
+    /// Installs these sockets in a server that keeps gRPC's shared event loops. gRPC accepts custom
+    /// sockets only together with custom event loops, and does not expose its own loops. So this
+    /// method wraps their pools, which makes them count as custom.
     public void installOnSharedLoops(NettyServerBuilder builder) {
         for (String name : List.of("bossEventLoopGroupPool", "workerEventLoopGroupPool")) {
             try {

@@ -1,14 +1,16 @@
 package io.lattice.raft.connections;
 
-/// How many event loops serve the clients, and as many again the other nodes.
+/// Sets the number of Netty event loops that serve clients. The same number of additional loops
+/// serves the other nodes.
 public final class EventLoops {
     /// Read once by netty, and by gRPC for the loops that Ratis uses.
     private static final String COUNT = "io.netty.eventLoopThreads";
 
     private EventLoops() {}
 
-    /// Makes it one for two processors, unless the command line says otherwise. A loop that has more connections finds more to do each
-    /// time that it wakes. To be called before any is made.
+    /// Sets the number to one event loop for every two processors, unless the command line sets it.
+    /// A loop with more connections does more work per wakeup. Call this method before any event
+    /// loop is created.
     public static void fitToProcessors() {
         int loops = Math.ceilDiv(Runtime.getRuntime().availableProcessors(), 2);
         System.getProperties().putIfAbsent(COUNT, Integer.toString(loops));

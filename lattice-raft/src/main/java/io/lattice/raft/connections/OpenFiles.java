@@ -4,22 +4,25 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.OperatingSystemMXBean;
 
-/// Shares out the files that this process may have open, connections among them: without a file for the log or the store a node
-/// ends.
+/// Divides the process's file descriptor limit among the stores, peer connections and client
+/// connections. A node that cannot open a file for its log or its store exits, so connections must
+/// not use up the descriptors.
 ///
-/// @param limit the process's own (`ulimit -n`)
+/// @param limit the process's file descriptor limit (`ulimit -n`)
 public record OpenFiles(long limit) {
     private static final int PART_OF_TABLES = 8;
     private static final int PART_OF_PEERS = 8;
     private static final int PEERS_MAX = 4_096;
 
-    /// For the log, what is being written or copied in the stores, and the telemetry port.
+    /// The descriptors reserved for the log, for files that the stores are writing or copying, and
+    /// for the telemetry port.
     private static final int RESERVE = 192;
 
-    /// Of what is left for clients when there is little.
+    /// Clients get at least the limit divided by this number, however few descriptors are left.
     private static final int PART_OF_CLIENTS_MIN = 8;
 
-    /// The files of this process. Where the system doesn't tell, there is no limit.
+    /// Returns the budget of this process. There is no limit if the operating system does not
+    /// report one.
     public static OpenFiles ofProcess() {
         return new OpenFiles(
                 system() instanceof UnixOperatingSystemMXBean unix
@@ -27,7 +30,8 @@ public record OpenFiles(long limit) {
                         : Integer.MAX_VALUE);
     }
 
-    /// How many are open now.
+    /// Returns the number of open file descriptors, or 0 if the operating system does not report
+    /// it.
     public static long openNow() {
         return system() instanceof UnixOperatingSystemMXBean unix
                 ? unix.getOpenFileDescriptorCount()
@@ -38,20 +42,21 @@ public record OpenFiles(long limit) {
         return ManagementFactory.getOperatingSystemMXBean();
     }
 
-    /// Tables that all stores together may keep open.
+    /// Returns the number of table files that all stores together may keep open.
     public int tables() {
         return atMost(limit / PART_OF_TABLES, Integer.MAX_VALUE);
     }
 
-    /// Connections that the Raft port takes.
+    /// Returns the maximum number of connections on the Raft port.
     public int peers() {
         return atMost(limit / PART_OF_PEERS, PEERS_MAX);
     }
 
-    /// Connections that the client port may take.
+    /// Returns the maximum number of connections on the client port.
     ///
-    /// @param open files that are open when it opens
-    /// @param tables what the stores may keep open; twice that while a checkpoint is made
+    /// @param open the number of files that are open when the port opens
+    /// @param tables the number of table files that the stores may keep open; it doubles while a
+    ///     checkpoint (a local snapshot of the state) is made
     public int clients(long open, int tables) {
         long left = limit - open - 2L * tables - peers() - RESERVE;
         return atMost(Math.max(limit / PART_OF_CLIENTS_MIN, left), Integer.MAX_VALUE);

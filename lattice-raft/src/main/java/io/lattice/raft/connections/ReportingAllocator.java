@@ -5,12 +5,15 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.function.Supplier;
 
-/// Takes its buffers from another allocator. Those who ask for buffers catch all errors and go on. So where there is no memory for one, this
-/// tells whoever the process has for uncaught exceptions.
+/// A Netty buffer allocator that delegates to another one and reports an `OutOfMemoryError` to the
+/// process's default uncaught exception handler. The code that allocates buffers catches all errors
+/// and continues, so the error would otherwise go unnoticed.
 public class ReportingAllocator extends AbstractByteBufAllocator {
     private final ByteBufAllocator pool;
 
-    /// @param pool that all connections share
+    /// Creates an allocator that wraps `pool`.
+    ///
+    /// @param pool the allocator that all connections share
     public ReportingAllocator(ByteBufAllocator pool) {
         super(true);
         this.pool = pool;

@@ -1,5 +1,6 @@
-/// How many connections the ports take, so that files are left for log and store, and how many event loops serve them. Thread-safe;
-/// runs on the event loops of the ports.
+/// Limits the number of connections that the ports accept, so that file descriptors remain for the
+/// log and the store, and sets the number of event loops that serve the connections. The classes
+/// are thread-safe and run on the ports' event loops.
 @NullMarked
 package io.lattice.raft.connections;
 

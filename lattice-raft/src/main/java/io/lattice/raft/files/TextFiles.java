@@ -12,10 +12,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
 
-/// Text files as any editor or shell saves them: a byte-order mark says what the file is encoded in, and is no part of the
-/// text.
+/// Reads text files as any editor or shell saves them. A byte-order mark selects the file's
+/// encoding and is not part of the text.
 public final class TextFiles {
-    /// @param bytes the encoded mark, a character for each byte
+    /// A byte-order mark and the encoding that it selects.
+    ///
+    /// @param bytes the encoded mark, with one character for each byte
     private record Mark(Charset charset, String bytes) {
         boolean begins(byte[] content) {
             byte[] mark = bytes.getBytes(StandardCharsets.ISO_8859_1);
@@ -32,10 +34,10 @@ public final class TextFiles {
 
     private TextFiles() {}
 
-    /// Reads a file.
+    /// Reads a text file.
     ///
-    /// @param unmarked what it is encoded in if no mark says so
-    /// @throws CharacterCodingException if it isn't encoded in that
+    /// @param unmarked the encoding to use if the file has no byte-order mark
+    /// @throws CharacterCodingException if the file is not valid in the chosen encoding
     public static String read(Path file, Charset unmarked) throws IOException {
         byte[] content = Files.readAllBytes(file);
         for (Mark mark : MARKS) {
@@ -46,9 +48,9 @@ public final class TextFiles {
         return decode(content, 0, unmarked);
     }
 
-    /// Reads a file of properties, as nodes keep them.
+    /// Reads a properties file of the kind that nodes write.
     ///
-    /// @throws IOException that names the file if it is damaged
+    /// @throws IOException if the file is damaged; the message names the file
     public static Properties properties(Path file) throws IOException {
         Properties properties = new Properties();
         try (Reader in = Files.newBufferedReader(file)) {

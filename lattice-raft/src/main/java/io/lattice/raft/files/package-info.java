@@ -1,4 +1,4 @@
-/// Reading files that people and their tools write.
+/// Reads text files that people write with their own editors and tools.
 @NullMarked
 package io.lattice.raft.files;
 

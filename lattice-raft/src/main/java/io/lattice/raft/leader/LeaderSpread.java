@@ -17,44 +17,51 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Spreads the leadership of groups over the nodes: a node that leads two groups or more beyond what another voter of one of them
-/// leads hands that one over to it, one group at a time, once that voter has kept up for 10 s. Each hand-over makes the nodes'
-/// numbers more equal, so they come to an end.
+/// Balances the leadership of Raft groups across the nodes.
 ///
-/// Runs on the Raft ticker.
+/// If this node leads at least two more groups than another voter of one of its groups, it
+/// transfers that group's leadership to that voter. It transfers one group at a time, and only to a
+/// voter that has been caught up for 10 s. Each transfer makes the nodes' counts more equal, so the
+/// transfers eventually stop.
+///
+/// Runs on the Raft ticker thread.
 public final class LeaderSpread {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderSpread.class);
 
-    /// Between two hand-overs of one node, and a random part more, so that two nodes rarely choose the same one at once.
+    /// The minimum interval between two transfers by one node. Random jitter is added, so that two
+    /// nodes rarely choose the same target at once.
     static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long JITTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /// For the other nodes' answers.
+    /// The timeout for the other nodes' responses.
     static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /// A hand-over that failed kept writers waiting, so the same isn't tried at once.
+    /// The backoff before a group's failed transfer is retried, because the attempt blocked
+    /// writers.
     static final long FAILED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /// So long a voter has to have kept up without a break: to hand over to one that has just come back keeps writers waiting.
+    /// How long a voter must have been caught up without interruption. A transfer to a voter that
+    /// has just come back blocks writers.
     static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /// Between two looks at who keeps up.
+    /// The interval between two checks of which voters are caught up.
     static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /// A group as its leader sees it.
+    /// A Raft group that this node leads, with the operations that leader balancing needs.
     interface Led {
-        /// The voters that could lead it, by their Raft identities, this node not among them.
+        /// Returns the Raft identities of the other voters that could lead the group.
         Collection<String> candidates();
 
-        /// Asks a voter how many groups it leads; empty if it doesn't answer or wouldn't lead more.
+        /// Asks a voter how many groups it leads. The result is empty if the voter does not respond
+        /// or is unwilling to lead more.
         void askLoad(String raftId, Consumer<OptionalInt> callback);
 
-        /// Hands it over.
+        /// Transfers the group's leadership to a voter.
         CompletableFuture<Boolean> moveTo(String raftId);
     }
 
-    /// What to hand over.
+    /// A planned leadership transfer: the group and the target voter.
     record Move(Led group, String to) {}
 
     /// A voter of a group that this node leads.
@@ -65,12 +72,12 @@ public final class LeaderSpread {
     private @Nullable Round round;
     private final Map<Led, Long> failedNanos = new ConcurrentHashMap<>();
 
-    /// Since when voters have kept up in the groups that this node leads.
+    /// Since when each voter has been caught up, in each group that this node leads.
     private final Map<Voter, Long> steadySince = new HashMap<>();
 
     private long lookNanos;
 
-    /// What was asked, and what was answered so far.
+    /// One round of load queries: the nodes that were asked, and their responses so far.
     private static final class Round {
         private final long sinceNanos;
         private final Set<String> asked = new HashSet<>();
@@ -100,7 +107,7 @@ public final class LeaderSpread {
                                 : ThreadLocalRandom.current().nextLong(jitterNanos));
     }
 
-    /// Called regularly.
+    /// Advances the balancing. Call it periodically.
     ///
     /// @param led the groups that this node leads
     public void tick(long nowNanos, List<? extends Led> led) {
@@ -154,7 +161,7 @@ public final class LeaderSpread {
         Round asking = new Round(nowNanos);
         for (Led group : led) {
             for (String node : group.candidates()) {
-                // How much it leads is the same in whichever group it is asked.
+                // A node reports the same count through any of its groups.
                 if (asking.asked.add(node)) {
                     group.askLoad(node, load -> asking.answers.put(node, load));
                 }
@@ -163,10 +170,10 @@ public final class LeaderSpread {
         return asking;
     }
 
-    /// What to hand over, if anything.
+    /// Chooses a leadership transfer, if any is useful.
     ///
-    /// @param own number of groups that this node leads
-    /// @param loads what the others lead
+    /// @param own the number of groups that this node leads
+    /// @param loads the number of groups that each other node leads
     private Optional<Move> choose(
             int own, List<? extends Led> led, Map<String, Integer> loads, long nowNanos) {
         Move best = null;

@@ -24,20 +24,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Gives this node's leadership away. Thread-safe.
+/// Transfers this node's leadership of one Raft group to another voter, and reports which followers
+/// are caught up. Thread-safe.
 ///
-/// A leader that merely steps down may win the next election itself, so it is handed to a named follower first: the
-/// one with the longest log among those that answered lately.
+/// A leader that merely steps down may win the next election itself. So leadership is first offered
+/// to a specific follower: the one with the longest log among those that responded recently.
 ///
-/// Handing over runs on a thread of its own, `lattice-leadership`, since Ratis takes its lock for it, which a disk
-/// that hangs may keep for long. One hand-over is under way at a time; further ones are dropped meanwhile.
+/// Transfers run on a dedicated thread, `lattice-leadership`, because they need Ratis' lock, which
+/// a hung disk can keep held for a long time. Only one transfer for the watchdog or for balancing
+/// is in progress at a time. Further ones are dropped meanwhile.
 public final class Leadership implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Leadership.class);
 
-    /// A follower that lacks more has to catch up before it can lead.
+    /// A follower that lags by more entries must catch up before it can lead.
     private static final long LAG_ENTRIES_MAX = 1_000;
 
-    /// So long a node that had to give up leadership isn't given another one for the sake of balance.
+    /// How long leader balancing avoids a node that had to give up leadership.
     private static final long RELIEF_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private final RatisCalls calls;
@@ -48,7 +50,10 @@ public final class Leadership implements AutoCloseable {
     private final AtomicBoolean underWay = new AtomicBoolean();
     private final ExecutorService thread = OnDemandThread.named("lattice-leadership");
 
-    /// @param answeredMsMax a follower that hasn't answered for so long isn't asked to lead
+    /// Creates the leadership control of one group.
+    ///
+    /// @param answeredMsMax the longest time that a follower may have been silent and still be
+    ///     chosen as the next leader
     public Leadership(
             RatisCalls calls,
             RaftView view,
@@ -60,7 +65,8 @@ public final class Leadership implements AutoCloseable {
         this.answeredMsMax = answeredMsMax;
     }
 
-    /// Hands over to the best follower or, if there is none or it isn't elected, steps down. Returns at once.
+    /// Transfers leadership to the best follower, or steps down if there is none or it is not
+    /// elected. Returns immediately.
     void handOver(String reason) {
         if (!underWay.compareAndSet(false, true)) {
             return;
@@ -84,9 +90,10 @@ public final class Leadership implements AutoCloseable {
                         .whenComplete((done, e) -> underWay.set(false));
     }
 
-    /// Hands over to the best follower if there is one, before this node stops. Nothing to wait for if it doesn't lead.
+    /// Transfers leadership to the best follower, if there is one, before this node stops.
+    /// Completes immediately if this node is not the leader.
     ///
-    /// @return whether somebody else leads now; never fails
+    /// @return a future of whether this node is rid of the leadership; never fails
     public CompletableFuture<Boolean> leave() {
         if (!view.leads()) {
             return CompletableFuture.completedFuture(true);
@@ -94,9 +101,9 @@ public final class Leadership implements AutoCloseable {
         return onThread(() -> successor().map(this::transfer));
     }
 
-    /// Hands leadership to one node, unless a hand-over is under way.
+    /// Transfers leadership to a given node, unless a transfer is already in progress.
     ///
-    /// @return whether it leads now; never fails
+    /// @return a future of whether that node has become the leader; never fails
     public CompletableFuture<Boolean> moveTo(String raftId) {
         if (!underWay.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(false);
@@ -122,7 +129,8 @@ public final class Leadership implements AutoCloseable {
                 .filter(f -> voters.contains(f.raftId()) && f.heardMs() <= answeredMsMax);
     }
 
-    /// The voters that have all but the newest entries, this node included, by their Raft identities.
+    /// Returns the Raft identities of the voters that are caught up, including this node. A voter
+    /// is caught up if it responded recently and lacks at most the latest entries.
     public Set<String> keepUp() {
         long committed = view.committedIndex();
         Set<String> current =
@@ -139,21 +147,22 @@ public final class Leadership implements AutoCloseable {
                 .anyMatch(f -> f.raftId().equals(raftId) && f.matchIndex() >= index);
     }
 
-    /// As [#keepUp], without this node.
+    /// Returns the result of [#keepUp] without this node.
     Set<String> othersThatKeepUp() {
         Set<String> others = keepUp();
         others.remove(view.raftId());
         return others;
     }
 
-    /// Whether a follower has been silent for `ms`, and for longer than its answers to heartbeats are apart.
+    /// Returns whether a follower has been silent for `ms`, and for longer than the normal gap
+    /// between its heartbeat responses.
     public boolean isSilentFor(String raftId, long ms) {
         return followers.get().stream()
                 .anyMatch(f ->
                         f.raftId().equals(raftId) && f.heardMs() >= Math.max(ms, answeredMsMax));
     }
 
-    /// Whether this node has lately given up leadership because it couldn't do its work.
+    /// Returns whether this node recently gave up leadership because it could not do its work.
     public boolean wasRelieved() {
         Long at = relievedNanos;
         return at != null && System.nanoTime() - at < RELIEF_NANOS;
@@ -163,16 +172,18 @@ public final class Leadership implements AutoCloseable {
         return successor(_ -> true);
     }
 
-    /// The voter with the longest log of those that are wanted and answered lately.
+    /// Returns the voter with the longest log among those that match `wanted` and responded
+    /// recently.
     public Optional<String> successor(Predicate<String> wanted) {
         return heard().filter(f -> wanted.test(f.raftId()))
                 .max(Comparator.comparingLong(Follower::matchIndex))
                 .map(Follower::raftId);
     }
 
-    /// Hands leadership to one node.
+    /// Transfers leadership to a given node.
     ///
-    /// @return whether it leads now; fails with the reason why it can't
+    /// @return a future of whether that node has become the leader; it fails with the reason if the
+    ///     transfer is impossible
     public CompletableFuture<Boolean> transfer(String raftId) {
         return request(raftId);
     }

@@ -9,14 +9,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Lets a follower stand for election that Ratis takes for busy.
+/// Resets Ratis' count of requests in flight on a follower when that count has leaked, so that the
+/// follower can stand for election again.
 ///
-/// Ratis counts a leader's requests until they are done, so that a slow disk isn't taken for a silent leader, and a follower with one under
-/// way never stands. But some are never done: appends that it drops when it takes up a snapshot, and parts of a snapshot that it
-/// refuses (`FollowerState`, Ratis 3.3.0). If that follower's log reaches further than the others', they can't be elected
-/// without it either, and nobody leads though a majority is there.
+/// Ratis counts a leader's requests until they finish, so that a slow disk is not mistaken for a
+/// silent leader. A follower with a request in flight never starts an election. But some requests
+/// never finish: appends that Ratis drops when it installs a snapshot, and snapshot chunks that it
+/// rejects (`FollowerState`, Ratis 3.3.0). If that follower's log is longer than the others' logs,
+/// they cannot win its vote either. The group then has no leader although a majority is up.
 ///
-/// Belongs to the Raft ticker.
+/// Used by the Raft ticker thread only.
 public final class LeakedRequests {
     private static final Logger LOG = LoggerFactory.getLogger(LeakedRequests.class);
 
@@ -26,16 +28,20 @@ public final class LeakedRequests {
     private final long silenceMsMax;
     private long lookedNanos = System.nanoTime();
 
-    /// What the last look found. A process that was paused finds the leader silent for long, and hears it a moment later.
+    /// The counter that the previous check found leaked. Two checks must agree, because a process
+    /// that was paused sees a long silence and hears from the leader a moment later.
     private @Nullable AtomicInteger leaked;
 
-    /// @param silenceMax how long a request may take; whatever a leader has sent longer ago is done or never will be
+    /// Creates the check for one group.
+    ///
+    /// @param silenceMax the longest time that a request may take; an older request has finished or
+    ///     never will
     public LeakedRequests(RaftView view, Duration silenceMax) {
         this.view = view;
         this.silenceMsMax = silenceMax.toMillis();
     }
 
-    /// Looks once a second. The group is open.
+    /// Checks for a leak, at most once per second. The group must be open.
     public void tick(long nowNanos) {
         if (nowNanos - lookedNanos < POLL_NANOS) {
             return;
@@ -51,7 +57,8 @@ public final class LeakedRequests {
         leaked = found;
     }
 
-    /// The count of requests under way if it has one that is surely none.
+    /// Returns the counter of requests in flight if it counts a request that cannot still be
+    /// running. Returns null otherwise.
     private @Nullable AtomicInteger find() {
         Object state = RatisInternals.FOLLOWER.get(RatisInternals.ROLE.get(view.division())).get();
         if (state == null

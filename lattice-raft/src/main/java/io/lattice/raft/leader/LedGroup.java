@@ -12,14 +12,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// A group that this node leads, and may hand to another one. Thread-safe.
+/// Adapts a Raft group that this node leads for leader balancing. It lists the voters that could
+/// take over, queries how many groups they lead, and transfers leadership. Thread-safe.
 public final class LedGroup implements LeaderSpread.Led {
     private final Leadership leadership;
     private final PeerSender members;
     private final Supplier<List<String>> wanted;
 
-    /// @param members reaches the group's members by their identities
-    /// @param wanted the node ids that are to be voters: one that is to go would hand it back
+    /// Creates the adapter for one group.
+    ///
+    /// @param members sends requests to the group's members, addressed by Raft identity
+    /// @param wanted supplies the node ids of the desired voters. Only these are candidates,
+    ///     because a voter that is about to be removed would transfer leadership back
     public LedGroup(Leadership leadership, PeerSender members, Supplier<List<String>> wanted) {
         this.leadership = leadership;
         this.members = members;

@@ -14,9 +14,10 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/// This node as its watchdog sees it. Used by the Raft ticker.
+/// Connects the [Watchdog] to this node's member of one Raft group. It collects the member's health
+/// readings and carries out the watchdog's actions. Used by the Raft ticker thread.
 ///
-/// @param workedMs how long the thread that applies has worked so far
+/// @param workedMs supplies the CPU time that the apply thread has used, in milliseconds
 /// @param fatal ends the process
 public record LocalNode(
         RaftView view,
@@ -32,9 +33,9 @@ public record LocalNode(
     @Override
     public Vitals vitals() {
         boolean leads = view.leads();
-        // Asked before the file is looked at, which so may only be newer.
+        // Read before the term file, so the file can only be newer.
         long term = view.term();
-        // Asked before the index that follows it, which so may only be greater.
+        // Each is read before the index that bounds it, so that index can only be greater.
         long flushed = view.flushedIndex();
         long applied = view.appliedIndex();
         return new Vitals(

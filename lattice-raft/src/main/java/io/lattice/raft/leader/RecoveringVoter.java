@@ -14,28 +14,32 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps a node that may have forgotten entries from helping to elect a leader without them: its machine lost power, and it had
-/// confirmed entries before they were synced. Some may be committed, by a majority that counted this node, and applied
-/// elsewhere.
+/// Keeps a node that may have lost log entries from helping to elect a leader that lacks them. This
+/// happens when the node acknowledged entries before it fsynced them, and its machine then lost
+/// power. Some of those entries may have been committed by a majority that included this node, and
+/// applied on other nodes.
 ///
-/// It votes and stands for election again:
+/// The node votes and stands for election again in two cases:
 ///
-/// - without reserve when its log is committed up to where a leader's ended after this node came back. Whatever counts of what it has
-///   forgotten is in there.
-/// - before that, for a candidate whose log reaches as far as the longest of all voters. That has all committed entries that are
-///   left anywhere. Each voter has to say twice where its log ends, and the same both times, so that all of it was true at
-///   one instant. Else an entry could be on its way from one to another, and be on neither when it is asked.
+/// - It does so without restriction once its commit index reaches the end that a leader's log had
+///   after this node restarted. That range contains every lost entry that matters.
+/// - Before that, it supports only a candidate whose log is as up to date as the longest log among
+///   all voters. That log has all committed entries that survive anywhere. Every voter must report
+///   the same end of its log in two successive rounds, which proves that all reports were true at
+///   one instant. Otherwise an entry could be in transit between two voters and appear in neither
+///   report.
 ///
-/// So while there is no leader, a voter that is away is waited for: it may be the only one that has an entry which others have applied.
+/// So while there is no leader, this node waits for every voter that is down. That voter may hold
+/// the only copy of an entry that other nodes have applied.
 ///
-/// Ticked by the Raft ticker; thread-safe.
+/// The Raft ticker thread drives this class. Thread-safe.
 public final class RecoveringVoter {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveringVoter.class);
 
-    /// Between the beginnings of two rounds of questions.
+    /// The minimum interval between the starts of two rounds of queries.
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /// After which a round in which somebody is silent is begun anew.
+    /// The timeout after which a round with a silent voter is restarted.
     private static final long ROUND_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -43,9 +47,9 @@ public final class RecoveringVoter {
     private static final Comparator<LogEnd> LENGTH =
             Comparator.comparingLong(LogEnd::getTerm).thenComparingLong(LogEnd::getIndex);
 
-    /// What this class sees of the node. Nothing here may wait.
+    /// The state and operations of the local node that the recovery needs. No method may block.
     interface Node {
-        /// This node's Raft identity.
+        /// Returns this node's Raft identity.
         String self();
 
         Voters voters();
@@ -54,15 +58,15 @@ public final class RecoveringVoter {
 
         long committedIndex();
 
-        /// Where this node's log ends; null while it stores what a leader sent.
+        /// Returns the end of this node's log, or null while data from a leader is being stored.
         @Nullable LogEnd end();
 
-        /// Asks another voter the same.
+        /// Asks another voter for the end of its log.
         ///
-        /// @param answer runs on any thread, with null if there is no answer
+        /// @param answer runs on any thread, with null if there is no response
         void askEnd(String raftId, Consumer<@Nullable LogEnd> answer);
 
-        /// The log lacks nothing any more. Called once.
+        /// Reports that the log no longer lacks any entries. Called once.
         void recovered();
     }
 
@@ -74,17 +78,18 @@ public final class RecoveringVoter {
     private long beganNanos;
     private long reportedNanos;
 
-    /// What the voters said in the last round in which all did.
+    /// The log ends reported in the last round in which all voters responded.
     private Map<String, LogEnd> before = Map.of();
 
-    /// The end of the longest log, once all agree.
+    /// The end of the longest log, once two rounds have agreed.
     private @Nullable LogEnd longest;
 
-    /// Where a leader's log ended, the first time: under load it always ends after what is committed here. Long.MAX_VALUE if there was
-    /// no leader.
+    /// The commit index that ends the recovery: the first log end that a leader reported. Later
+    /// reports do not raise it, because under load a leader's log is always ahead of this node's
+    /// commit index. Long.MAX_VALUE until a leader has responded.
     private long wanted = Long.MAX_VALUE;
 
-    /// Answers to one question, by who gave them.
+    /// One round of queries for the voters' log ends, with the responses by voter.
     private static final class Round {
         private final Set<String> silent;
         private final Map<String, LogEnd> ends = new HashMap<>();
@@ -94,8 +99,10 @@ public final class RecoveringVoter {
         }
     }
 
-    /// @param recovering whether this node may have forgotten entries
-    /// @param nowNanos of the clock that [#tick] is called with
+    /// Creates the recovery for one group.
+    ///
+    /// @param recovering whether this node may have lost entries
+    /// @param nowNanos the current time on the clock that [#tick] is called with
     RecoveringVoter(Node node, boolean recovering, long nowNanos) {
         this.node = node;
         this.recovering = recovering;
@@ -103,10 +110,10 @@ public final class RecoveringVoter {
         this.reportedNanos = nowNanos;
     }
 
-    /// Whether this node may help to elect a candidate, which may be itself.
+    /// Returns whether this node may help to elect a candidate, which may be itself.
     ///
-    /// @param term of the last entry in the candidate's log
-    /// @param index of that entry
+    /// @param term the term of the last entry in the candidate's log
+    /// @param index the index of that entry
     public boolean maySupport(long term, long index) {
         if (!recovering) {
             return true;
@@ -117,7 +124,7 @@ public final class RecoveringVoter {
         }
     }
 
-    /// Looks how far the recovery is, if there is one.
+    /// Advances the recovery, if one is in progress.
     public void tick(long nowNanos) {
         if (!recovering) {
             return;
@@ -147,7 +154,7 @@ public final class RecoveringVoter {
         }
     }
 
-    /// All voters but those that never were there.
+    /// Returns all voters except the placeholders for nodes that have never started.
     private Set<String> asked() {
         Set<String> asked = node.voters().all();
         asked.removeIf(RaftId::isAbsent);

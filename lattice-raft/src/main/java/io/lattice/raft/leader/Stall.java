@@ -1,16 +1,16 @@
 package io.lattice.raft.leader;
 
-/// How long something that has work to do has made no progress. Not thread-safe.
+/// Measures how long an activity with pending work has made no progress. Not thread-safe.
 final class Stall {
     private long position = -1;
     private long nanos;
 
-    /// Takes a look.
+    /// Records one observation.
     ///
-    /// @param now how far it has come
-    /// @param idle whether it has nothing to do
-    /// @param elapsedNanos since the last look
-    /// @return nanoseconds without progress
+    /// @param now the activity's current position
+    /// @param idle whether the activity has nothing to do
+    /// @param elapsedNanos the time since the previous observation
+    /// @return the nanoseconds without progress
     long observe(long now, boolean idle, long elapsedNanos) {
         if (idle || now != position) {
             position = now;

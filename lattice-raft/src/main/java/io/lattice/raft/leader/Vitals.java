@@ -5,17 +5,19 @@ import io.lattice.raft.ratis.Follower;
 import io.lattice.raft.write.Voters;
 import java.util.List;
 
-/// What the watchdog looks at, at one instant.
+/// The health readings of one Raft group member at one instant, which the [Watchdog] evaluates.
 ///
-/// @param leads whether this node leads, ready or not
-/// @param term the newest that this node has heard of
+/// @param leads whether this node is the leader, ready or not
+/// @param term the latest term that this node has seen
 /// @param termFile whether that term is on disk
-/// @param log how far the log's entries have come
-/// @param workedMs how long the thread that applies has worked so far
-/// @param refusedNanos for how long Ratis has refused every entry for want of room, with none under way
-/// @param voters of now
-/// @param listeners of now
-/// @param followers as a leader knows them; may name former members, and be outdated in the first moments of a term
+/// @param log the log's progress indexes
+/// @param workedMs the CPU time that the apply thread has used, in milliseconds
+/// @param refusedNanos how long Ratis has rejected every entry for lack of capacity although none
+///     is in flight
+/// @param voters the current voters
+/// @param listeners the current listeners (learners)
+/// @param followers the followers as the leader knows them; may include former members, and may be
+///     outdated at the very start of a term
 record Vitals(
         boolean leads,
         long term,
@@ -27,17 +29,17 @@ record Vitals(
         List<String> listeners,
         List<Follower> followers) {
 
-    /// Whether entries are due to a follower.
+    /// Returns whether a node is a voter or a listener, and so should receive entries.
     boolean isMember(String raftId) {
         return voters.contains(raftId) || listeners.contains(raftId);
     }
 
-    /// Indices in the log, -1 where there is none.
+    /// The progress indexes of the Raft log. Each is -1 if there is no such entry.
     ///
-    /// @param start first in the log
-    /// @param last last in the log
-    /// @param flushed last that is on disk
-    /// @param committed last known to be committed
-    /// @param applied last that is in the state
+    /// @param start the first index in the log
+    /// @param last the last index in the log
+    /// @param flushed the last index on disk
+    /// @param committed the last index known to be committed
+    /// @param applied the last index applied to the state
     record Log(long start, long last, long flushed, long committed, long applied) {}
 }

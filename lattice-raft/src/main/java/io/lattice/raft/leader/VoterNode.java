@@ -14,9 +14,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// This node as a voter whose log may lack entries, and as others see it that ask how far it reaches. Thread-safe.
+/// Connects [RecoveringVoter], which restricts voting after a possible loss of log entries, to this
+/// node's member of one Raft group. It also reports the end of this node's log to other voters that
+/// ask for it. Thread-safe.
 ///
-/// @param process random for each process
+/// @param process a random number that identifies this process
 /// @param fatal ends the process
 public record VoterNode(
         RaftView view,
@@ -27,7 +29,7 @@ public record VoterNode(
         implements RecoveringVoter.Node {
     private static final Logger LOG = LoggerFactory.getLogger(VoterNode.class);
 
-    /// What decides whether this node votes.
+    /// Creates the object that decides whether this node may vote.
     public RecoveringVoter recovery() {
         if (mark.isLacking()) {
             LOG.warn(
@@ -61,7 +63,8 @@ public record VoterNode(
         if (view.isStoring()) {
             return null;
         }
-        // In this order: it leads in that term or a later one, and its log has what it had then.
+        // The order matters: the node leads in this term or a later one, and its log has at least
+        // the entries that it had then.
         long term = view.term();
         boolean leads = view.leads();
         TermIndex last = view.lastEntry();

@@ -12,55 +12,64 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Has a leader that can't do its work give up leadership, where Ratis doesn't notice or not in time: its majority is
-/// silent while writes keep it busy, a disk no longer takes what is written, Ratis takes no entries any more, or a
-/// follower gets nothing because the thread that sends to it is gone or mistakes what it has. A disk that hangs for long, or that refuses
-/// Ratis' term, ends the process.
+/// Monitors this node's member of one Raft group, and makes a leader that cannot do its work give
+/// up leadership. It covers the cases that Ratis detects late or not at all:
 ///
-/// All times are sums of looks, each of which counts half a second at most: a process that was paused has not waited
-/// for its disk. Runs on the Raft ticker.
+/// - A majority of the voters is silent while writes keep the leader busy.
+/// - A disk no longer completes writes.
+/// - Ratis no longer accepts entries.
+/// - A follower gets no entries, because its appender thread has died or is mistaken about the
+///   follower's log.
+///
+/// The watchdog ends the process if a disk hangs for a long time or fails to store Ratis' term.
+///
+/// Durations are sums of the intervals between checks, and each interval counts for at most half a
+/// second. So the time during which the process was paused is not blamed on the disk. Runs on the
+/// Raft ticker thread.
 public final class Watchdog {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long LOOK_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /// Between two attempts to give up leadership; the first has succeeded or failed by then.
+    /// The minimum interval between two attempts to give up leadership. The first attempt has
+    /// succeeded or failed by then.
     static final Duration PAUSE = Duration.ofSeconds(5);
 
-    /// Without progress of the disk for so long, a leader gives up leadership. A term that the disk has refused ends the
-    /// process after that time.
+    /// How long the disk may make no progress before a leader gives up leadership. A term that the
+    /// disk has failed to store ends the process after the same time.
     static final Duration DISK_SLOW = Duration.ofSeconds(5);
 
-    /// Without progress of the disk for so long, the process ends: nothing that this node could do will be durable. Tests set the
-    /// property, so as not to wait for a minute.
+    /// How long the disk may make no progress before the process ends, because nothing that this
+    /// node does can become durable. Tests set the property to avoid waiting for a minute.
     static final Duration DISK_HUNG =
             Duration.ofMillis(Long.getLong("lattice.disk-hung-ms", 60_000));
 
-    /// What has waited so long for the disk waits for nothing: the process would have ended.
+    /// The time after which a request that waits for the disk counts as dropped. If the disk had
+    /// really hung for this long, the process would have ended.
     public static final Duration FORGOTTEN = DISK_HUNG.plusSeconds(5);
 
-    /// A leader whose entries Ratis has refused for so long gives up leadership: its permits have leaked, and a new
-    /// leadership has new ones.
+    /// How long Ratis may reject a leader's entries before the leader gives up leadership. Its
+    /// permits for entries in flight have leaked, and the next term starts with fresh ones.
     static final Duration REFUSED = Duration.ofSeconds(5);
 
-    /// A follower that can be reached but has been sent nothing for so long has no sender any more, unless elections take
-    /// longer still. A sender pauses for up to 2 s after errors.
+    /// How long a reachable follower may be sent nothing before its appender counts as dead. Long
+    /// election timeouts extend this time. An appender backs off for up to 2 s after errors.
     static final Duration CUT_OFF = Duration.ofSeconds(8);
 
-    /// A follower that answers, but has for so long stored nothing of what is committed: its leader may be unable to read
-    /// the entries, or mistaken about what it has. A new leader begins afresh. A follower whose disk
-    /// hangs looks the same.
+    /// How long a responsive follower may store none of the committed entries that it lacks. The
+    /// leader may be unable to read the entries, or mistaken about the follower's log, and the next
+    /// leader starts from scratch. A follower with a hung disk has the same symptoms.
     static final Duration STUCK = Duration.ofSeconds(20);
 
-    /// At least so long between two hand-overs for a follower's sake.
+    /// The minimum interval between two leadership transfers that are caused by a follower.
     static final Duration CUT_OFF_PAUSE = Duration.ofMinutes(1);
 
-    /// In election timeouts, for what counts as silence of a follower.
+    /// The number of election timeouts after which a follower counts as silent.
     private static final int SILENCE_TIMEOUTS = 2;
 
-    /// In election timeouts, for what counts as having been sent nothing.
+    /// The number of election timeouts after which a follower counts as being sent nothing.
     private static final int CUT_OFF_TIMEOUTS = 3;
 
-    /// What the watchdog sees and does. Nothing here may wait.
+    /// The readings and actions of the local node that the watchdog needs. No method may block.
     interface Node {
         Vitals vitals();
 
@@ -70,9 +79,9 @@ public final class Watchdog {
         /// Ends the process.
         void fatal(String what, Throwable cause);
 
-        /// Asks another node for its term, by the channel between the nodes.
+        /// Asks another node for its term, over Lattice's own peer channel.
         ///
-        /// @param answer runs on any thread; with 0, or not at all, if there is no answer
+        /// @param answer runs on any thread; if there is no response, it runs with 0 or not at all
         void askTerm(String raftId, LongConsumer answer);
     }
 
@@ -92,8 +101,10 @@ public final class Watchdog {
     private long pausedNanos = PAUSE.toNanos();
     private long cutOffPausedNanos = CUT_OFF_PAUSE.toNanos();
 
-    /// @param self this node's identity
-    /// @param nowNanos of the clock that [#tick] is called with
+    /// Creates the watchdog of one group.
+    ///
+    /// @param self this node's Raft identity
+    /// @param nowNanos the current time on the clock that [#tick] is called with
     public Watchdog(Node node, String self, Duration electionTimeoutMax, long nowNanos) {
         this.node = node;
         this.self = self;
@@ -188,7 +199,7 @@ public final class Watchdog {
         }
     }
 
-    /// Why this node shouldn't lead, or null.
+    /// Returns the reason why this node should not lead, or null.
     private @Nullable String unfit(Vitals vitals, long syncingNanos, long applyingNanos) {
         // A lone voter would only elect itself again.
         boolean others = !vitals.voters().isMajority(Set.of(self));
@@ -223,7 +234,8 @@ public final class Watchdog {
         return heard;
     }
 
-    /// A member to which nothing has been sent for too long although it has answered all the while, or null.
+    /// Returns a member that has been sent nothing for too long although it was reachable all the
+    /// time, or null.
     private @Nullable String cutOffFollower(Vitals vitals, long elapsed) {
         String found = null;
         for (Follower follower : vitals.followers()) {
@@ -249,7 +261,7 @@ public final class Watchdog {
         return found;
     }
 
-    /// A member that answers and doesn't get on with what is committed, or null.
+    /// Returns a member that responds but makes no progress on the committed entries, or null.
     private @Nullable String stuckFollower(Vitals vitals, long elapsed) {
         String found = null;
         for (Follower follower : vitals.followers()) {
@@ -274,7 +286,7 @@ public final class Watchdog {
         return follower.nextIndex() < vitals.log().start();
     }
 
-    /// Whether a follower that gets nothing can be reached.
+    /// Tracks how long a follower that is sent nothing has been reachable.
     private static final class Unsent {
         private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 

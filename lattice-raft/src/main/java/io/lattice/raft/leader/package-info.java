@@ -1,5 +1,9 @@
-/// Who should lead: a leader that can't do its work gives way, and leaderships are spread over the nodes. Looked at by the Raft ticker,
-/// which must not wait; what takes Ratis' lock runs on `lattice-leadership`.
+/// Decides which node should lead a Raft group. A leader that cannot do its work gives up
+/// leadership, leadership is balanced across the nodes, and a node that may have lost log entries
+/// is restricted in voting.
+///
+/// The checks run on the Raft ticker thread, which must not block. Operations that take Ratis' lock
+/// run on the thread `lattice-leadership`.
 @NullMarked
 package io.lattice.raft.leader;
 

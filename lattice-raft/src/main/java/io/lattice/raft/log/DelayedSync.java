@@ -10,17 +10,22 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
-/// When a group's log is synced. That is before an entry is confirmed, unless this node may sync later and the entry allows it
-/// ([BatchMessage#maySyncLater]): then the log is synced a pause after the first such entry, beside what goes on.
+/// Decides when a Raft group's log is fsynced. Normally that happens before an entry is
+/// acknowledged. If both this node and the entry ([BatchMessage#maySyncLater]) allow a later fsync,
+/// the entry is acknowledged first. The log is then fsynced in the background, a fixed delay (the
+/// "pause") after the first such entry.
 ///
-/// - No entry is confirmed while one isn't synced that is older than [#PAUSES_MAX] pauses. So a power cut takes no more than was
-///   confirmed in that time, and a disk that hangs is noticed as one is that hangs in a sync for an answer.
-/// - The first entries of a segment are synced at once, and so is what changes the group's members.
-/// - The [UnsyncedMark] is on disk first.
+/// - No entry is acknowledged while an unsynced entry is older than [#PAUSES_MAX] pauses. So a
+///   power loss costs at most the entries acknowledged in that time, and a hung disk is detected
+///   just as it is when acknowledgements wait for the fsync.
+/// - The first entries of a segment and all membership changes are fsynced immediately.
+/// - The [UnsyncedMark] is on disk before any unsynced entry is acknowledged.
 ///
-/// Thread-safe. The thread that writes the log writes and syncs; the Raft ticker begins the later syncs, which run on threads of their own.
+/// Thread-safe. The log writer thread writes and performs the immediate fsyncs. The Raft ticker
+/// starts the delayed fsyncs, which run on their own threads.
 public final class DelayedSync {
-    /// Within which a sync has to be done once it is due, and the one before it.
+    /// The maximum age of an unsynced entry, in pauses, before acknowledgements wait for an fsync.
+    /// The entry's own fsync and the preceding one must both finish in this time.
     public static final int PAUSES_MAX = 10;
 
     private static final long NONE = Long.MIN_VALUE;
@@ -32,17 +37,17 @@ public final class DelayedSync {
     private final long pauseNanos;
     private final BiConsumer<String, Throwable> fatal;
 
-    // Of the thread that writes the log.
+    // Used by the log writer thread only.
     private long written = -1;
     private boolean due;
 
     // Guarded by this.
     private @Nullable UnsyncedSegment unsynced;
 
-    /// When the oldest entry was written that isn't synced.
+    /// When the oldest unsynced entry was written.
     private long oldestNanos = NONE;
 
-    /// The same for entries that a sync under way may not cover.
+    /// When the oldest entry was written that the fsync in progress may not cover.
     private long nextNanos = NONE;
 
     private boolean syncing;
@@ -53,11 +58,13 @@ public final class DelayedSync {
     /// Last entry that is surely on disk.
     private long onDisk = -1;
 
-    /// @param log as Ratis has it open; null before
-    /// @param folder of the log
-    /// @param mark beside the log
-    /// @param allowed whether this node may sync later now
-    /// @param pause between a write and its sync
+    /// Creates the fsync policy of one log.
+    ///
+    /// @param log supplies the log that Ratis has opened, or null before that
+    /// @param folder the log's folder
+    /// @param mark the marker file next to the log
+    /// @param allowed whether this node may currently delay fsyncs
+    /// @param pause the delay between a write and its fsync
     /// @param fatal ends the process
     public DelayedSync(
             Supplier<@Nullable RaftLog> log,
@@ -74,15 +81,15 @@ public final class DelayedSync {
         this.fatal = fatal;
     }
 
-    /// The log is about to be flushed, by this thread.
+    /// Prepares for a flush of the log that the calling thread is about to perform.
     ///
-    /// @param last index of the last entry that was written
+    /// @param last the index of the last entry that was written
     public void flushing(long last) throws IOException {
         written = last;
         folder.sync();
         RaftLog open = log.get();
         if (open != null && allowed.getAsBoolean()) {
-            // What has been written to it so far wasn't looked at.
+            // The entries written to this segment so far have not been inspected.
             due |= UnsyncedSegment.install(open, this);
         } else if (isSynced()) {
             mark.clear();
@@ -93,7 +100,7 @@ public final class DelayedSync {
         due |= !BatchMessage.maySyncLater(entry);
     }
 
-    /// Whether what was written has to be synced before it counts as stored.
+    /// Returns whether the written entries must be fsynced before they count as stored.
     boolean isDue() {
         return due || !allowed.getAsBoolean() || isOverdue(System.nanoTime());
     }
@@ -102,7 +109,8 @@ public final class DelayedSync {
         return oldestNanos != NONE && nowNanos - oldestNanos >= PAUSES_MAX * pauseNanos;
     }
 
-    /// All that was written is flushed, and left for a later sync.
+    /// Records that all written entries are flushed to the operating system and await a delayed
+    /// fsync.
     void leftUnsynced(UnsyncedSegment segment) throws IOException {
         mark.note();
         synchronized (this) {
@@ -114,7 +122,7 @@ public final class DelayedSync {
         }
     }
 
-    /// All that was written is on disk.
+    /// Records that all written entries are on disk.
     synchronized void synced() {
         due = false;
         unsynced = null;
@@ -124,7 +132,7 @@ public final class DelayedSync {
         onDisk = written;
     }
 
-    /// The disk has refused a sync.
+    /// Handles a failed fsync by marking the log as possibly incomplete and ending the process.
     void failed(IOException cause) {
         mark.spoil();
         fatal.accept("the Raft log can't be synced", cause);
@@ -134,7 +142,7 @@ public final class DelayedSync {
         return oldestNanos == NONE;
     }
 
-    /// Begins a sync that is due.
+    /// Starts a background fsync if one is due.
     public void tick(long nowNanos) {
         UnsyncedSegment segment;
         long index;
@@ -153,7 +161,7 @@ public final class DelayedSync {
         try {
             boolean done = segment.sync();
             synchronized (this) {
-                // Else it was synced meanwhile, and perhaps cut.
+                // Otherwise the log was fsynced meanwhile, and perhaps truncated.
                 if (done && unsynced == segment) {
                     onDisk = Math.max(onDisk, index);
                     oldestNanos = nextNanos;
@@ -167,14 +175,15 @@ public final class DelayedSync {
         }
     }
 
-    /// Index up to which entries that were flushed are on disk for sure.
+    /// Returns the highest index, up to `index`, that is certain to be on disk.
     ///
-    /// @param index of an entry that was flushed
+    /// @param index the index of an entry that has been flushed
     public synchronized long onDisk(long index) {
         return oldestNanos == NONE ? index : Math.min(index, onDisk);
     }
 
-    /// The group is closed, and all of its log on disk.
+    /// Removes the marker file if the whole log is on disk. Call it after the group has been
+    /// closed.
     public void closed() throws IOException {
         if (isSynced()) {
             mark.clear();

@@ -1,6 +1,7 @@
 package io.lattice.raft.log;
 
-/// A node's directories can't be used as they are; the message says which, and what to do.
+/// Thrown when a node's data or log directory can't be used in its current state. The message names
+/// the directory and says what to do.
 public final class DirectoryException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -14,11 +14,14 @@ import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// An index up to which the log's entries are known to be committed and on this node's disk, in a file beside the log: what doesn't verify
-/// there after a crash is damage, and no write that the crash cut short. It lags by about a second, which costs one small sync
-/// a second under load and none else.
+/// Records, in a file next to the Raft log, an index up to which the entries are known to be
+/// committed and on this node's disk. After a crash, an invalid entry at or below this index is
+/// corruption, not a torn write.
 ///
-/// Thread-safe; only [#close] may wait for the disk.
+/// The recorded index lags by about a second. That costs one small fsync per second under load, and
+/// none when idle.
+///
+/// Thread-safe. Only [#close] may wait for the disk.
 public final class KnownIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KnownIndex.class);
     private static final String NAME = "known-index";
@@ -34,7 +37,7 @@ public final class KnownIndex implements AutoCloseable {
         this.file = logFolder.resolve(NAME);
     }
 
-    /// What was noted beside a log; -1 if nothing was.
+    /// Returns the index recorded next to a log, or -1 if there is no valid record.
     public static long read(Path logFolder) throws IOException {
         String text;
         try {
@@ -47,7 +50,7 @@ public final class KnownIndex implements AutoCloseable {
             long index = end < 0 ? -1 : Long.parseLong(text.substring(0, end));
             return index >= 0 && text.equals(format(index)) ? index : -1;
         } catch (NumberFormatException e) {
-            LOG.warn("{} is damaged, and does without", logFolder.resolve(NAME), e);
+            LOG.warn("{} is damaged, and is ignored", logFolder.resolve(NAME), e);
             return -1;
         }
     }
@@ -59,9 +62,9 @@ public final class KnownIndex implements AutoCloseable {
         return "%019d %08x%n".formatted(index, crc.getValue());
     }
 
-    /// Notes now and then how far it is.
+    /// Records an index in the background, at most once per second.
     ///
-    /// @param index of an entry that is committed and synced here
+    /// @param index the index of an entry that is committed and fsynced on this node
     public void advance(long nowNanos, long index) {
         if (index > written
                 && nowNanos - beganNanos >= PAUSE_NANOS
@@ -91,7 +94,7 @@ public final class KnownIndex implements AutoCloseable {
         }
     }
 
-    /// Touches the file no more.
+    /// Stops all further writes to the file.
     @Override
     public synchronized void close() {
         closed = true;

@@ -14,16 +14,17 @@ import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.util.SizeInBytes;
 
-/// What a group's log holds, read without Ratis running. The log has been [mended][LogRepair].
+/// Reads the entries of a Raft group's log from disk while Ratis is not running. The log must have
+/// been [repaired][LogRepair] first.
 public final class LogEntries {
     private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(64 << 20);
 
     private LogEntries() {}
 
-    /// Hands over all entries in their order.
+    /// Passes all entries to `sink`, in log order.
     ///
-    /// @param current the group's folder with the segments; there may be none
-    /// @throws IOException if one is damaged
+    /// @param current the group's folder with the segments; it need not exist
+    /// @throws IOException if a segment is damaged
     public static void read(Path current, Consumer<LogEntryProto> sink) throws IOException {
         if (!Files.isDirectory(current)) {
             return;

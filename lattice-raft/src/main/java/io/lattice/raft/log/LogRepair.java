@@ -16,15 +16,19 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Prepares the Raft log for being opened after a crash or a power loss.
+/// Repairs a Raft log after a crash or a power loss, before Ratis opens it.
 ///
-/// - What was written and never synced may be there in parts, and is cut off ([SegmentScan]). It was never acknowledged, or the
-///   [UnsyncedMark] says so.
-/// - Ratis renames a segment when it begins the next, and deletes those that a checkpoint covers, without a sync of their folder: each of
-///   these steps may be undone. It is done again.
-/// - Anything else that is missing or doesn't verify may have been acknowledged: the node refuses to start.
-/// - What was written but not synced is synced, since Ratis takes all that it reads back for durable. The newest segment is
-///   written again for that: after a failed fsync, Linux still shows the data and counts them as clean, so another fsync does nothing.
+/// - Data that was written but never fsynced may be partly present, and is truncated
+///   ([SegmentScan]). Either it was never acknowledged, or the [UnsyncedMark] records that
+///   acknowledged entries may be missing.
+/// - Ratis renames a segment when it starts the next one, and deletes segments that a checkpoint (a
+///   local snapshot of the state) covers. It does not fsync their folder, so a power loss may undo
+///   any of these steps. The repair repeats them.
+/// - Any other data that is missing or invalid may have been acknowledged, so the node refuses to
+///   start.
+/// - Intact data that was not fsynced yet is fsynced, because Ratis treats everything that it reads
+///   back as durable. The latest segment is rewritten for that purpose: after a failed fsync, Linux
+///   still returns the data but marks its pages as clean, so another fsync would do nothing.
 public final class LogRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
     private static final String OPEN = "log_inprogress_";
@@ -32,7 +36,8 @@ public final class LogRepair {
 
     private LogRepair() {}
 
-    /// A file with entries, from `first` to `last`; of an open one that hasn't been read the last isn't known.
+    /// A log segment file with the entries from `first` to `last`. For an open segment, `last` is
+    /// unknown until the file has been read.
     private record Segment(Path path, long first, long last, boolean open) {
         static Segment of(Path path, Matcher name) {
             String open = name.group(3);
@@ -45,7 +50,7 @@ public final class LogRepair {
                     : new Segment(path, Long.parseLong(open), -1, true);
         }
 
-        /// Gives it the name of a closed one that ends at `end`.
+        /// Renames the file to the name of a closed segment that ends at `end`.
         Segment closedAt(long end) throws IOException {
             Path closed = path.resolveSibling("log_%d-%d".formatted(first, end));
             LOG.warn("{}: renaming it to {}, as it was", path, closed.getFileName());
@@ -54,11 +59,11 @@ public final class LogRepair {
         }
     }
 
-    /// Repairs and syncs the log.
+    /// Repairs and fsyncs the log.
     ///
-    /// @param current the group's folder with the log segments; nothing to do if it doesn't exist
-    /// @param covered index up to which a checkpoint has all entries, or -1
-    /// @return which entries the log holds
+    /// @param current the group's folder with the log segments; nothing is done if it doesn't exist
+    /// @param covered the index up to which a checkpoint covers all entries, or -1
+    /// @return the range of entries that the log holds
     /// @throws DirectoryException if the log is damaged
     public static LogExtent run(Path current, long covered) throws IOException {
         if (!Files.isDirectory(current)) {
@@ -87,13 +92,14 @@ public final class LogRepair {
         return extent;
     }
 
-    /// Replaces a segment by a synced copy. `Files.copy` might share the blocks that were never written.
+    /// Replaces a segment by a synced copy. `Files.copy` might share the blocks that were never
+    /// written.
     private static void rewrite(Path segment) throws IOException {
         FileTrees.replace(
                 segment, Files.readAllBytes(segment), segment.resolveSibling("segment.tmp"));
     }
 
-    /// In the order of their entries; where two begin with the same one, the open one comes last.
+    /// Lists the segments in log order. If two start at the same index, the open one comes last.
     private static List<Segment> segments(Path current) throws IOException {
         List<Segment> found = new ArrayList<>();
         try (Stream<Path> files = Files.list(current)) {
@@ -118,7 +124,7 @@ public final class LogRepair {
                 mended.add(segment);
                 continue;
             }
-            // One is synced whole before the next is begun.
+            // A segment is fully fsynced before the next one is started.
             long count =
                     cutTornTail(segment.path(), segment.first(), newest ? known : Long.MAX_VALUE);
             long last = segment.first() + count - 1;
@@ -134,7 +140,8 @@ public final class LogRepair {
         return mended;
     }
 
-    /// Deletes what is left of segments that a checkpoint covers, if others after them are gone already.
+    /// Deletes what is left of segments that a checkpoint covers, if others after them are gone
+    /// already.
     private static List<Segment> withoutGaps(List<Segment> segments, long covered)
             throws IOException {
         List<Segment> joined = new ArrayList<>();

@@ -7,7 +7,8 @@ import java.nio.file.Path;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Where Ratis keeps a group's log. Used before Ratis opens it.
+/// Locates, moves and cleans up the folders in which Ratis keeps one Raft group's log. Used while
+/// Ratis does not have the log open, except for the fsync of a log that Ratis has just created.
 public final class RaftFolders {
     private static final String PROMISES = "raft-meta";
     private static final String CONFIGURATION = "raft-meta.conf";
@@ -21,12 +22,12 @@ public final class RaftFolders {
         this.group = walDirectory.resolve(groupId.toString());
     }
 
-    /// Segments, term and vote.
+    /// Returns the folder that holds the log segments, the term and the vote.
     public Path log() {
         return group.resolve("current");
     }
 
-    /// Whether there is a log, empty or not: this node may have voted.
+    /// Returns whether a log exists, even an empty one. If it does, this node may have voted.
     public boolean hasLog() {
         return Files.exists(log().resolve(PROMISES));
     }
@@ -36,8 +37,9 @@ public final class RaftFolders {
         return Files.exists(log().resolve(CONFIGURATION));
     }
 
-    /// Moves the log to the folder `log` in a directory, which is made if need be, and leaves an empty one with the same term and vote. A crash meanwhile leaves one or the
-    /// other, once [#discardHalfMade] has run.
+    /// Moves the log to the folder `log` in a directory, and leaves behind an empty log with the
+    /// same term and vote. The directory is created if necessary. After a crash during the move,
+    /// [#discardHalfMade] leaves either the original log or the empty one.
     public void moveLog(Path directory) throws IOException {
         Path promises = emptied().resolve(PROMISES);
         FileTrees.delete(emptied());
@@ -53,8 +55,9 @@ public final class RaftFolders {
         FileTrees.sync(group);
     }
 
-    /// Moves the log with term and vote to the folder `log` in a directory, which is made if need be, and leaves nothing: only for an identity that
-    /// votes no more.
+    /// Moves the log with its term and vote to the folder `log` in a directory, and leaves nothing
+    /// behind. The directory is created if necessary. Use this only for a Raft identity that will
+    /// never vote again.
     public void moveAll(Path directory) throws IOException {
         if (Files.exists(group)) {
             FileTrees.createDirectories(directory);
@@ -68,17 +71,21 @@ public final class RaftFolders {
         return group.resolve("emptied");
     }
 
-    /// Makes a log that Ratis has just made survive a power loss.
+    /// Fsyncs the folders of a log that Ratis has just created, so that it survives a power loss.
     public void sync() throws IOException {
         FileTrees.sync(log());
         FileTrees.sync(group);
         FileTrees.sync(wal);
     }
 
-    /// Finishes or undoes what a process that died has begun. One that died while Ratis made the group's folder leaves one without a term, which Ratis would take
-    /// for a group. It has never voted, and what the first segment may hold was never acknowledged.
+    /// Completes or undoes folder operations that a crashed process left unfinished.
     ///
-    /// @param made whether this node's log in the group was known to be made: a term that is missing is damage then
+    /// A crash while Ratis creates the group's folder leaves a folder without a term file, which
+    /// Ratis would mistake for a group. Such a folder is deleted: the node has never voted in it,
+    /// and nothing in its first segment was ever acknowledged.
+    ///
+    /// @param made whether this node's log of the group is known to have been fully created; a
+    ///     missing term file is then corruption, and the folder is kept
     public void discardHalfMade(boolean made) throws IOException {
         if (Files.exists(emptied())) {
             if (Files.exists(log())) {

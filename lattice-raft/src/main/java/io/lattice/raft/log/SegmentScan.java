@@ -4,31 +4,38 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
-/// What an open segment of Ratis' log holds after a crash.
+/// The result of scanning an open segment of Ratis' log after a crash. The scan finds the end of
+/// the valid records, and distinguishes a torn write from corruption.
 ///
-/// A segment is 8 bytes of header, records, and zeros up to a preallocated size. A record is the length of the entry as a
-/// varint, the entry, and the CRC32C of both, big endian.
+/// A segment consists of an 8-byte header, records, and zeros up to a preallocated size. A record
+/// consists of the length of the entry as a varint, the entry, and the CRC32C of both, big endian.
 ///
-/// Of what was written after the last sync, a power loss leaves any part: each sector has its new content or its old one, which is
-/// zeros from where the last synced record ends. So the first record that doesn't verify was never synced if a whole sector
-/// of it is missing, or all from some byte on; whatever follows it wasn't either, and may look whole. Anything else is damage. A flipped
-/// bit in a length may look like a missing sector too; it is told apart by flipping each bit back, and by a whole record inside of the bad
-/// one. What can't be told apart is a synced record that lost a sector: it takes [KnownIndex] to see that.
+/// A power loss may keep any part of the data written after the last fsync. Each sector has either
+/// its new or its old content, and the old content is zeros from the end of the last fsynced
+/// record. So the first invalid record is a torn write if a whole sector of it is missing, or
+/// everything from some byte on. The data after it was not fsynced either, even if it appears
+/// intact. Anything else is corruption.
 ///
-/// @param records how many whole records there are before any other
-/// @param end where the last of them ends
-/// @param torn whether something follows that was never synced
+/// A flipped bit in a length can also resemble a missing sector. The scan detects that case by
+/// flipping each bit back, and by searching for a valid record inside the invalid one. It cannot
+/// recognize an fsynced record that later lost a sector. Only [KnownIndex] reveals that.
+///
+/// @param records the number of valid records before the first invalid one
+/// @param end the offset at which the last valid record ends
+/// @param torn whether data that was never fsynced follows
 record SegmentScan(long records, int end, boolean torn) {
     static final int HEADER_BYTES = 8;
     private static final int CRC_BYTES = 4;
     private static final int VARINT_BYTES_MAX = 5;
 
-    /// The least that a disk writes whole.
+    /// The smallest unit that a disk writes atomically.
     private static final int SECTOR_BYTES = 512;
 
-    /// @param first index of the segment's first entry
-    /// @param known index up to which entries are known to have been synced
-    /// @throws DirectoryException if it is damaged
+    /// Scans the bytes of a segment.
+    ///
+    /// @param first the index of the segment's first entry
+    /// @param known the index up to which entries are known to have been fsynced
+    /// @throws DirectoryException if the segment is damaged
     static SegmentScan of(Path segment, byte[] bytes, long first, long known) {
         int position = HEADER_BYTES;
         long records = 0;
@@ -70,7 +77,8 @@ record SegmentScan(long records, int end, boolean torn) {
         return last;
     }
 
-    /// Length of the record at `position` with its varint and checksum, or -1 if the varint isn't complete.
+    /// Length of the record at `position` with its varint and checksum, or -1 if the varint isn't
+    /// complete.
     private static int recordLength(byte[] bytes, int position) {
         int length = 0;
         for (int i = 0; i < VARINT_BYTES_MAX && position + i < bytes.length; i++) {
@@ -110,7 +118,7 @@ record SegmentScan(long records, int end, boolean torn) {
                 && !isLengthFlipped(bytes, position);
     }
 
-    /// Whether all is missing from some byte of the record on.
+    /// Returns whether the record is missing from some byte on.
     private static boolean stopsShort(byte[] bytes, int position, int recordLength, int last) {
         if (recordLength < 0) {
             return last - position < VARINT_BYTES_MAX;
@@ -134,7 +142,8 @@ record SegmentScan(long records, int end, boolean torn) {
         return true;
     }
 
-    /// Whether a sector that has a part of what is between `from` and `end` is empty from there on.
+    /// Returns whether a sector that overlaps the range from `from` to `end` holds only zeros from
+    /// `from` on.
     private static boolean isSectorMissing(byte[] bytes, int from, int end) {
         int sector = from - from % SECTOR_BYTES;
         for (; sector < end && sector + SECTOR_BYTES <= bytes.length; sector += SECTOR_BYTES) {
@@ -149,7 +158,7 @@ record SegmentScan(long records, int end, boolean torn) {
         return false;
     }
 
-    /// Whether one other bit in the length would make a record that verifies.
+    /// Returns whether flipping one bit in the length would make the record valid.
     private static boolean isLengthFlipped(byte[] bytes, int position) {
         int end = Math.min(position + VARINT_BYTES_MAX, bytes.length);
         for (int at = position; at < end; at++) {
@@ -166,7 +175,8 @@ record SegmentScan(long records, int end, boolean torn) {
         return false;
     }
 
-    /// With a damaged length, what seems to be one long record may be whole ones.
+    /// Returns whether a valid record starts inside an invalid one. With a damaged length, several
+    /// valid records can appear to be one long record.
     private static boolean isRecordWithin(byte[] bytes, int position, int end) {
         for (int start = position + 1; start < end; start++) {
             int length = recordLength(bytes, start);

@@ -7,11 +7,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import org.jspecify.annotations.Nullable;
 
-/// The log's folder, whose entries Ratis never syncs: a segment that it has begun, renamed or deleted could be gone, or back, after a
-/// power loss, with all that was confirmed in it. Thread-safe.
+/// Fsyncs the Raft log's folder when its contents have changed. Ratis never fsyncs the folder
+/// itself. So a power loss could undo the creation, renaming or deletion of a segment, and lose the
+/// acknowledged entries in it. Thread-safe.
 public final class SyncedFolder {
-    /// File systems stamp changes by a clock that moves in steps, of up to 10 ms on Linux: one that follows a look may bear the
-    /// same time.
+    /// File systems take timestamps from a clock that advances in steps, of up to 10 ms on Linux. A
+    /// change right after a check may therefore have the same timestamp as the one before it.
     private static final long STEP_MS = 20;
 
     private final Path folder;
@@ -21,7 +22,7 @@ public final class SyncedFolder {
         this.folder = folder;
     }
 
-    /// Syncs the folder if files have come, gone or changed their names since the last time.
+    /// Fsyncs the folder if files have been created, deleted or renamed since the last call.
     public void sync() throws IOException {
         FileTime modified = Files.getLastModifiedTime(folder);
         if (modified.equals(synced)) {

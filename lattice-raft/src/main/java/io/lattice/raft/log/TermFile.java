@@ -8,11 +8,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Properties;
 
-/// Whether the file in which Ratis keeps term and vote says what Ratis says.
+/// Checks whether the term that Ratis reports has reached the file in which Ratis stores its term
+/// and vote. Not thread-safe.
 ///
-/// Ratis raises its term in memory before it replaces the file, and promises nothing before that is done. If the disk
-/// refuses the file, Ratis only logs that, and may then wait for others for ever; if the disk hangs, so does all that
-/// needs Ratis' lock. Neither shows anywhere but here. Not thread-safe.
+/// Ratis raises its term in memory before it replaces the file, and makes no promise to other nodes
+/// until the file is replaced. If the write fails, Ratis only logs the error, and may then wait for
+/// other nodes forever. If the disk hangs, so does everything that needs Ratis' lock. Only this
+/// check reveals either failure.
 public final class TermFile {
     private static final String NAME = "raft-meta";
 
@@ -25,24 +27,26 @@ public final class TermFile {
         this.scratch = logFolder.resolve(NAME + ".tmp");
     }
 
-    /// Where a term stands.
+    /// Whether a term has been stored on disk.
     public enum Status {
         STORED,
-        /// The file that holds it is being written or synced.
+        /// The file with the term is being written or fsynced.
         BEING_STORED,
-        /// It isn't on disk, and nobody is about to put it there.
+        /// The term is not on disk, and no write of it is in progress.
         NOT_STORED
     }
 
-    /// Looks at the disk only while the term is another one than at the last look.
+    /// Returns whether a term is on disk. Reads the disk only if the term differs from the one last
+    /// read from the file.
     public Status status(long term) throws IOException {
         if (term == storedTerm) {
             return Status.STORED;
         }
-        // Asked before the file is read: it disappears once the file has been replaced.
+        // Checked before the file is read, because the temporary file disappears once it replaces
+        // the file.
         boolean underWay = Files.exists(scratch);
         storedTerm = read();
-        // The file may be newer than what Ratis answered a moment ago.
+        // The file may be newer than the term that Ratis reported a moment ago.
         if (term <= storedTerm) {
             return Status.STORED;
         }

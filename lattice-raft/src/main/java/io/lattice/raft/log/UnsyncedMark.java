@@ -8,11 +8,14 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Notes beside a log that this node confirms entries before it has synced them, and since which boot of the machine. What was written
-/// survives the process, but not a loss of power: a log with the mark of another boot may lack entries that this node has
-/// confirmed. An orderly stop removes the mark.
+/// A marker file next to the Raft log which records that this node acknowledges entries before it
+/// has fsynced them. The file contains the id of the machine's current boot.
 ///
-/// Thread-safe; waits for the disk.
+/// Unsynced data survives a process crash, but not a power loss. So a log whose marker is from
+/// another boot may lack entries that this node has acknowledged. A clean shutdown removes the
+/// marker.
+///
+/// Thread-safe. Methods may block on the disk.
 public final class UnsyncedMark {
     private static final Logger LOG = LoggerFactory.getLogger(UnsyncedMark.class);
     private static final String NAME = "unsynced";
@@ -20,7 +23,7 @@ public final class UnsyncedMark {
     private final Path file;
     private final String boot;
 
-    /// Whether entries are confirmed before they are synced.
+    /// Whether entries are acknowledged before they are fsynced.
     private volatile boolean noted;
 
     private volatile boolean lacking;
@@ -32,9 +35,10 @@ public final class UnsyncedMark {
         this.lacking = lacking;
     }
 
-    /// Reads what the process before this one has noted. The log has been [mended and synced][LogRepair].
+    /// Reads the marker that the previous process left. The log must have been
+    /// [repaired and fsynced][LogRepair] first.
     ///
-    /// @param boot names the boot of the machine
+    /// @param boot the id of the machine's current boot
     public static UnsyncedMark open(Path logFolder, String boot) throws IOException {
         Path file = logFolder.resolve(NAME);
         String found;
@@ -50,12 +54,12 @@ public final class UnsyncedMark {
         return mark;
     }
 
-    /// Whether the log may lack entries that this node has confirmed.
+    /// Returns whether the log may lack entries that this node has acknowledged.
     public boolean isLacking() {
         return lacking;
     }
 
-    /// To be called before an entry is confirmed that isn't synced.
+    /// Ensures that the marker is on disk. Call it before an unsynced entry is acknowledged.
     public void note() throws IOException {
         if (!noted) {
             synchronized (this) {
@@ -67,7 +71,7 @@ public final class UnsyncedMark {
         }
     }
 
-    /// The log lacks nothing any more.
+    /// Records that the log no longer lacks any entries.
     public synchronized void recovered() throws IOException {
         if (lacking && !spoilt) {
             if (noted) {
@@ -79,7 +83,8 @@ public final class UnsyncedMark {
         }
     }
 
-    /// All that was confirmed is synced. Not while something else is being confirmed.
+    /// Records that all acknowledged entries are fsynced. Must not be called while another entry is
+    /// being acknowledged.
     public void clear() throws IOException {
         if (noted) {
             synchronized (this) {
@@ -91,7 +96,8 @@ public final class UnsyncedMark {
         }
     }
 
-    /// The disk has refused a sync, so what was confirmed may be gone though the machine runs on. The process is about to end.
+    /// Records that an fsync has failed, so that acknowledged entries may be lost even without a
+    /// reboot. The process is about to end.
     public synchronized void spoil() {
         spoilt = true;
         try {

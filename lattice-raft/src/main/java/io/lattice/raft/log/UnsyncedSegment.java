@@ -12,15 +12,17 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 
-/// The segment that Ratis writes its log to, synced when [DelayedSync] wants it and not at each flush.
+/// Wraps the output stream of Ratis' open log segment, so that the segment is fsynced when
+/// [DelayedSync] requires it and not at every flush.
 ///
-/// Ratis has settings for that too, for all groups at once, but with these it goes on after a sync that failed, and keeps a sync for each flush,
-/// however many wait already (`SegmentedRaftLogWorker`, Ratis 3.3.0). So this takes the place of Ratis' own stream, and leaves
-/// the writing to that.
+/// Ratis has its own settings for this, which apply to all groups at once. But with them, Ratis
+/// continues after a failed fsync, and queues an fsync for every flush however many are already
+/// waiting (`SegmentedRaftLogWorker`, Ratis 3.3.0). So this class replaces Ratis' own stream and
+/// delegates the writing to it.
 ///
-/// Belongs to the thread that writes the log, but for [#sync].
+/// Only the log writer thread may use it, except for [#sync].
 final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
-    /// What the superclass takes for its file.
+    /// The dummy file that the superclass opens.
     private static final File NOWHERE = new File("/dev/null");
 
     private final SegmentedRaftLogOutputStream segment;
@@ -38,9 +40,9 @@ final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
         this.syncs = syncs;
     }
 
-    /// Takes the place of the segment that a log has open, if it hasn't yet.
+    /// Wraps the log's open segment, unless it is already wrapped.
     ///
-    /// @return whether it does so only now
+    /// @return whether this call wrapped it
     static boolean install(RaftLog log, DelayedSync syncs) throws IOException {
         Object worker = RatisInternals.LOG_WORKER.get(log);
         SegmentedRaftLogOutputStream open = RatisInternals.OPEN_SEGMENT.get(worker);
@@ -84,9 +86,9 @@ final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
         }
     }
 
-    /// Syncs what has been flushed. On any thread.
+    /// Fsyncs the data that has been flushed. May be called on any thread.
     ///
-    /// @return false if the segment is closed, which has synced it
+    /// @return false if the segment is closed; closing has fsynced it
     boolean sync() throws IOException {
         try {
             file.force(false);
@@ -96,7 +98,8 @@ final class UnsyncedSegment extends SegmentedRaftLogOutputStream {
         }
     }
 
-    /// Syncs it first: no segment is begun before the last one is on disk. Ratis only logs what fails here.
+    /// Fsyncs and closes the segment, so that no segment starts before the previous one is on disk.
+    /// A failure ends the process, because Ratis would only log it.
     @Override
     public void close() throws IOException {
         try {

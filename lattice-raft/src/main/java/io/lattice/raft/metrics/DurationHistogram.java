@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/// Counts durations in fixed buckets. Recording is two additions on striped counters, so it may stand on any hot path.
-/// Thread-safe; a reader may see a duration in a bucket and not yet in the sum.
+/// A histogram of durations with fixed buckets. Recording costs two additions on striped counters,
+/// so it is cheap enough for any hot path. Thread-safe, but a reader may see a duration in a bucket
+/// before it appears in the sum.
 public final class DurationHistogram {
     private static final long[] FSYNC_MICROS = {
         125, 250, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 64_000, 128_000, 256_000,
@@ -52,17 +53,18 @@ public final class DurationHistogram {
         }
     }
 
-    /// With the buckets of etcd's disk histograms, 1 ms to 8.192 s, and three finer ones below.
+    /// Creates a histogram with the buckets of etcd's disk histograms, 1 ms to 8.192 s, and three
+    /// finer buckets below them.
     public static DurationHistogram ofDisk() {
         return new DurationHistogram(FSYNC_MICROS);
     }
 
-    /// With buckets from 50 us to 10 s.
+    /// Creates a histogram with buckets from 50 us to 10 s.
     public static DurationHistogram ofRequests() {
         return new DurationHistogram(REQUEST_MICROS);
     }
 
-    /// With the buckets that etcd has for round trips between its members, 100 us to 3.2768 s.
+    /// Creates a histogram with etcd's buckets for round trips between members, 100 us to 3.2768 s.
     public static DurationHistogram ofPeers() {
         return new DurationHistogram(PEER_MICROS);
     }
@@ -77,10 +79,11 @@ public final class DurationHistogram {
         sumNanos.add(nanos);
     }
 
-    /// What was recorded so far.
+    /// An immutable copy of a histogram's counts and sum.
     ///
-    /// @param boundsSeconds upper bounds of all buckets but the last, which has none
-    /// @param cumulative durations up to each bound; the last one counts all
+    /// @param boundsSeconds the upper bounds of all buckets except the last, which is unbounded
+    /// @param cumulative the number of durations up to each bound; the last element counts all
+    ///     durations
     public record Reading(List<Double> boundsSeconds, List<Long> cumulative, double sumSeconds) {
         /// Copies the lists.
         public Reading {
@@ -96,7 +99,8 @@ public final class DurationHistogram {
             return new Reading(boundsSeconds, sums, sumSeconds + other.sumSeconds);
         }
 
-        /// The same in fewer buckets: those from a bound on.
+        /// Returns this reading with only the bounds of at least `seconds`. The smaller buckets
+        /// merge into the first remaining one.
         public Reading from(double seconds) {
             int first = 0;
             while (boundsSeconds.get(first) < seconds) {
@@ -108,13 +112,13 @@ public final class DurationHistogram {
                     sumSeconds);
         }
 
-        /// How many durations were recorded.
+        /// Returns the number of recorded durations.
         public long count() {
             return cumulative.getLast();
         }
     }
 
-    /// The sum of several that have the same buckets.
+    /// Returns the sum of several histograms, which must have the same buckets.
     public static Reading sum(List<DurationHistogram> parts) {
         Reading sum = null;
         for (DurationHistogram part : parts) {

@@ -1,16 +1,17 @@
 package io.lattice.raft.metrics;
 
-/// What went between this node and another one since the start.
+/// The traffic statistics between this node and one peer since the process started.
 ///
-/// @param id the other one's, as etcd writes it: in hexadecimal digits; 0 for senders that didn't say who they are
-/// @param failures streams to it that broke or could not be opened
-/// @param roundTrips how long it took to answer
+/// @param id the peer's member id in hexadecimal, as etcd prints it; 0 for senders that did not
+///     identify themselves
+/// @param failures the number of streams to the peer that broke or could not be opened
+/// @param roundTrips the peer's round-trip times
 public record PeerLink(
         String id,
         long sentBytes,
         long receivedBytes,
         long failures,
         DurationHistogram.Reading roundTrips) {
-    /// The id of senders that didn't say who they are.
+    /// The id for senders that did not identify themselves.
     public static final String UNKNOWN = "0";
 }
