@@ -20,8 +20,12 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The manifest of a cluster without a control plane: the configuration's, with the members that the cluster itself has agreed on once
-/// they were changed. Read by any thread, changed by one.
+/// Supplies the manifest (the description of the tenants and Raft groups) of a cluster without a
+/// control plane. The manifest starts out as the one derived from the configuration. Once the
+/// membership has been changed at run time, the member list that the cluster agreed on through Raft
+/// replaces the configured one.
+///
+/// Any thread may read the manifest. Only one thread updates it.
 final class AgreedManifest implements ManifestSource {
     private static final Logger LOG = LoggerFactory.getLogger(AgreedManifest.class);
 
@@ -32,10 +36,11 @@ final class AgreedManifest implements ManifestSource {
     private volatile boolean agreed;
     private volatile Consumer<Manifest> follower = _ -> {};
 
-    /// The last log entry that is known to count in the members noted. Of the thread that looks.
+    /// The index of the last log entry known to be reflected in the recorded members. Confined to
+    /// the polling thread.
     private long notedAt;
 
-    /// Whether a leader has confirmed that this node is out of the cluster. Of the same thread.
+    /// Whether a leader has confirmed this node's removal. Confined to the polling thread.
     private boolean removed;
 
     private AgreedManifest(
@@ -50,9 +55,11 @@ final class AgreedManifest implements ManifestSource {
         this.notedAt = known.map(MembersFile.Known::index).orElse(0L);
     }
 
-    /// Begins with the members that this node last knew, or else with the configuration's.
+    /// Opens the manifest with the members that this node last recorded, or with the configured
+    /// members if it recorded none.
     ///
-    /// @throws IOException if this node was removed, or the file can't be read
+    /// @throws IOException if this node was removed from the cluster, or the members file cannot be
+    ///     read
     static AgreedManifest open(LatticeConfig config, Manifest configured) throws IOException {
         LatticeConfig.Paths paths = config.paths();
         MembersFile file = new MembersFile(paths.dataDir());
@@ -72,8 +79,9 @@ final class AgreedManifest implements ManifestSource {
         return new AgreedManifest(nodeId, configured, file, known);
     }
 
-    /// Returns the manifest with which this node forces a new cluster: the members that it last knew, with
-    /// this node as a voter, even if it was a learner or was removed. The configuration may name fewer.
+    /// Returns the manifest with which this node forces a new cluster. It has the last recorded
+    /// members, because the configuration may name fewer. This node is a voter in it, even if it
+    /// was a learner or was removed.
     static Manifest ofSurvivor(LatticeConfig config, Manifest configured) throws IOException {
         MembersFile.Known known = new MembersFile(config.paths().dataDir()).read().orElse(null);
         if (known == null || known.members().voters().stream().anyMatch(isOf(config))) {
@@ -91,8 +99,8 @@ final class AgreedManifest implements ManifestSource {
         return replica -> replica.nodeId().equals(config.cluster().nodeId());
     }
 
-    /// Replaces the noted members, if there are any, before the node begins another log. Whatever that
-    /// log says from its first entry on is newer.
+    /// Replaces the recorded members, if there are any, before the node starts a fresh Raft log.
+    /// The recorded index is reset, so every entry of that log counts as more recent.
     static void beginLog(Path dataDirectory, Manifest.Group members) throws IOException {
         MembersFile file = new MembersFile(dataDirectory);
         if (file.read().isPresent()) {
@@ -100,7 +108,8 @@ final class AgreedManifest implements ManifestSource {
         }
     }
 
-    /// A node with empty directories has the configuration only.
+    /// Warns if the configuration names only this node although the cluster has more members. A
+    /// node that loses its data has only the configuration to go by.
     private static void warnOfLoneNode(Manifest configured, Manifest.Group members) {
         Manifest.Group alone = configured.groups().get(StandaloneManifest.GROUP);
         if (alone != null
@@ -121,23 +130,26 @@ final class AgreedManifest implements ManifestSource {
         return current;
     }
 
-    /// Has every further manifest told.
+    /// Registers the callback that receives every later manifest.
     void follow(Consumer<Manifest> told) {
         follower = told;
     }
 
-    /// Whether the members are those that were agreed, and not the configuration's.
+    /// Returns whether the members come from the replicated state rather than the configuration.
     boolean isAgreed() {
         return agreed;
     }
 
-    /// Looks who the members are now. After a power cut the state may be older than what was noted of it, and is passed over until
-    /// it has caught up.
+    /// Updates the manifest from the group's current membership. After a power failure the
+    /// replicated state may be older than the members file. Such a state is ignored until it has
+    /// caught up.
     void poll(GroupHandle raft) {
         poll(raft.agreement(), raft.members());
     }
 
-    /// @param present members by Raft
+    /// Updates the manifest from the given agreed membership.
+    ///
+    /// @param present the members in the Raft configuration
     void poll(GroupHandle.Agreement agreement, List<GroupHandle.Member> present) {
         AgreedMembers members = agreement.members();
         if (members.isEmpty() || agreement.index() < notedAt) {
@@ -173,7 +185,8 @@ final class AgreedManifest implements ManifestSource {
         }
     }
 
-    /// Members that no node has become yet have no place: nobody could tell them apart.
+    /// Converts the agreed members to a manifest group. Omits members that were added but that no
+    /// node has joined as yet, because they have no node id to identify them.
     static Manifest.Group group(AgreedMembers members, List<GroupHandle.Member> present) {
         List<Manifest.Replica> voters = new ArrayList<>();
         List<Manifest.Replica> listeners = new ArrayList<>();
@@ -184,7 +197,9 @@ final class AgreedManifest implements ManifestSource {
         return new Manifest.Group(voters, listeners);
     }
 
-    /// One that has joined and not told its name yet is known by its address, which may be any of its peer URLs.
+    /// Returns the replica of a member, if a node has joined as that member. A node that has not
+    /// yet published its name is matched by its address, which may be any of the member's peer
+    /// URLs.
     private static Optional<Manifest.Replica> replicaOf(
             ClusterMember member, AgreedMembers members, List<GroupHandle.Member> present) {
         return member.getNodeId().isEmpty()

@@ -5,15 +5,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// What the node's groups have applied since it started: never less than before. A store's own count begins anew when the group
-/// takes up a snapshot, and a group may leave. Thread-safe.
+/// Accumulates the operation counts that the node's Raft groups have applied since the node
+/// started. The totals never decrease, even though a store's own counts restart when its group
+/// installs a snapshot, and a group may leave the node. Thread-safe.
 final class AppliedTotals {
     private final Map<String, Operations> newest = new HashMap<>();
     private Operations earlier = Operations.NONE;
 
-    /// Looks at a group.
+    /// Records the current counts of a group.
     ///
-    /// @param count of its store
+    /// @param count supplies the counts of the group's store
     synchronized void poll(String group, Supplier<Operations> count) {
         Operations now = count.get();
         Operations last = newest.put(group, now);
@@ -22,7 +23,7 @@ final class AppliedTotals {
         }
     }
 
-    /// All that was seen.
+    /// Returns the totals of all operations recorded so far.
     synchronized Operations sum() {
         return newest.values().stream().reduce(earlier, Operations::plus);
     }

@@ -12,23 +12,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds out when a group that this node has opened can be served: when a first read index has passed, so that all is here that was
-/// acknowledged before. Served earlier, clients that go to any node would wait here for what other nodes answer at once.
+/// Detects when a Raft group that this node has just opened is ready to serve clients. Normally
+/// that is when a first read index request completes, which proves that this node has applied every
+/// write acknowledged earlier. If the node served sooner, clients would wait here for requests that
+/// other nodes could serve immediately.
 ///
-/// While nobody leads, no node has more to offer: then it is enough that all is applied that this node knows to be committed. So
-/// serializable reads are served without a majority, and never show less than before this node stopped.
+/// If the group stays leaderless for several seconds, no other node can serve better. The group
+/// then becomes ready once this node has applied every entry that it knows to be committed.
+/// Serializable reads are therefore served without a quorum, and never return older data than
+/// before the node stopped.
 ///
-/// Thread-safe. Looks on a thread that groups share.
+/// Thread-safe. Polls on a scheduler that all groups share.
 final class GroupReadiness {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReadiness.class);
 
     private static final long POLL_MS = 50;
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /// A leader tries a node that was away for long every 3 s at the latest.
+    /// The minimum time without a leader before the group is served anyway. A leader retries a
+    /// long-absent node at least every 3 s.
     private static final Duration LEADERLESS_MIN = Duration.ofSeconds(4);
 
-    /// A fence that waits longer is asked for anew.
+    /// The timeout after which a read index request is sent again.
     private static final long FENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final String group;
@@ -40,11 +45,14 @@ final class GroupReadiness {
     private final long beganNanos = System.nanoTime();
     private volatile boolean closed;
 
-    // Of the look under way.
+    // Accessed only by the poll that is running.
     private long leaderSeenNanos = beganNanos;
     private long reportedNanos = beganNanos;
 
-    /// @param electionTimeoutMax a follower may hear nothing of a leader for so long
+    /// Creates the readiness check of one group.
+    ///
+    /// @param electionTimeoutMax the longest time that a follower may go without hearing from a
+    ///     leader
     GroupReadiness(
             String group,
             GroupHandle raft,
@@ -56,7 +64,8 @@ final class GroupReadiness {
         this.scheduler = scheduler;
     }
 
-    /// Completes when the group can be served; never if it is closed before.
+    /// Returns a future that completes when the group can be served. It never completes if this
+    /// check is closed first.
     CompletableFuture<Void> ready() {
         return ready;
     }
@@ -65,12 +74,12 @@ final class GroupReadiness {
         return ready.isDone();
     }
 
-    /// Begins to look.
+    /// Starts polling.
     void start() {
         poll();
     }
 
-    /// Looks no more.
+    /// Stops polling.
     void close() {
         closed = true;
     }
@@ -86,7 +95,7 @@ final class GroupReadiness {
             }
             lookForLeader(System.nanoTime());
         } catch (RuntimeException e) {
-            // The division may close meanwhile.
+            // The Ratis division may close concurrently.
             LOG.debug("group {} could not be looked at", group, e);
         }
         try {

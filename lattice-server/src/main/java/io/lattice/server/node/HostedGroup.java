@@ -49,12 +49,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A Raft group on this node: its member, what it does by itself, and etcd's services for the tenants that it holds. To them
-/// it is a whole etcd. Started and stopped once.
+/// One Raft group running on this node. It bundles the local Raft member, the group's background
+/// tasks (such as lease expiry, automatic compaction and corruption checks), and the etcd gRPC
+/// services for the tenants stored in the group. To those tenants the group looks like a complete
+/// etcd cluster. An instance is started and stopped once.
 final class HostedGroup {
     private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
 
-    /// etcd refuses larger messages than this beyond its request limit.
+    /// The number of bytes by which a gRPC message may exceed the request size limit, as in etcd.
     static final int MESSAGE_OVERHEAD_BYTES = 512 << 10;
 
     private static final int WATCHERS_PER_STREAM_MAX = 100_000;
@@ -84,14 +86,14 @@ final class HostedGroup {
     private final List<ServerServiceDefinition> services;
     private final TenantRouter.Services methods;
 
-    /// What all groups of a node share.
+    /// The resources that all Raft groups of a node share.
     ///
-    /// @param fairScans runs reads that may take long
-    /// @param reads those whose clients take their time
-    /// @param watchHistory reads the history for watchers that are behind
-    /// @param fairHistory shares those threads among the tenants
-    /// @param passwords hashes them
-    /// @param scheduler for what groups do by themselves, now and then
+    /// @param fairScans runs potentially long reads, scheduled fairly among tenants
+    /// @param reads tracks the reads in flight whose clients consume the response slowly
+    /// @param watchHistory the threads that read the history for unsynced watchers
+    /// @param fairHistory schedules the `watchHistory` threads fairly among tenants
+    /// @param passwords hashes passwords
+    /// @param scheduler runs the periodic background tasks of the groups
     /// @param fatal ends the process
     record NodeContext(
             LatticeConfig config,
@@ -305,7 +307,7 @@ final class HostedGroup {
                 : tenant.service().watchIdleTimeout();
     }
 
-    /// Begins what the group does by itself, and to find out when it can be served.
+    /// Starts the group's background tasks and its readiness check.
     void start() {
         readiness.start();
         publisher.start();
@@ -315,22 +317,25 @@ final class HostedGroup {
         var _ = readiness.ready().thenRun(corruptionCheck::start);
     }
 
-    /// Completes when the group can be served.
+    /// Returns a future that completes when the group can be served.
     CompletableFuture<Void> ready() {
         return ready;
     }
 
-    /// Whether the group can be served: from then on for good, whatever becomes of its leader.
+    /// Returns whether the group can be served. Once true it stays true, even if the leader is
+    /// lost.
     boolean isReady() {
         return ready.isDone();
     }
 
-    /// Whether this node is what etcd calls a learner. A control plane's listeners serve all that followers do.
+    /// Returns whether this node is a learner in etcd's sense. With a control plane it never is,
+    /// because listeners (non-voting replicas) then serve every request that followers serve.
     boolean learns() {
         return standalone && raft.view().isListener();
     }
 
-    /// Whether this member answers no reads of a keyspace, since its data is wrong.
+    /// Returns whether this member refuses reads of a keyspace (one tenant's keys) because its data
+    /// is corrupt.
     boolean isCorrupt(int keyspace) {
         return corruptMember.isCorrupt(keyspace);
     }
@@ -351,7 +356,7 @@ final class HostedGroup {
         return gate;
     }
 
-    /// Whether this node knows who leads the group.
+    /// Returns whether this node knows the group's leader.
     boolean hasLeader() {
         return raft.view().leader() != null;
     }
@@ -360,30 +365,33 @@ final class HostedGroup {
         return watches.activeStreams();
     }
 
-    /// What its services look like.
+    /// Returns the definitions of the group's gRPC services, without the authentication and leader
+    /// checks.
     List<ServerServiceDefinition> services() {
         return services;
     }
 
-    /// How its calls are served.
+    /// Returns the handlers that serve the group's calls, with their interceptors.
     TenantRouter.Services methods() {
         return methods;
     }
 
-    /// Ends the watch streams.
+    /// Ends the watch streams, and stops publishing member details and raising the feature level.
     void stopWatches() {
         publisher.stop();
         levels.stop();
         watches.stop();
     }
 
-    /// Ends what would otherwise wait, when there are no new calls any more.
+    /// Ends keep-alive streams and waiting lock and election calls, which would not end by
+    /// themselves. Called once the group accepts no more calls.
     void stopWaiting() {
         leases.stop();
         waiting.stop();
     }
 
-    /// Ends what the group does by itself. Not earlier than its calls are done: leases go on while they are drained.
+    /// Stops the group's background tasks. Must be called only after the calls have drained,
+    /// because lease time has to keep advancing during the drain.
     void stop() {
         readiness.close();
         tasks.forEach(PeriodicTask::stop);

@@ -29,25 +29,33 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The Raft groups on this node. Those that it has at the start are opened and [ready][GroupReadiness] before it serves, but for one that
-/// waits while another is ready; groups that a later manifest gives it are opened while it serves.
+/// Opens, tracks and closes the Raft groups on this node, as directed by the manifest (the
+/// description of the tenants and of the nodes that host each group).
 ///
-/// A group that a later manifest gives to other nodes only is served no more at once, and left when its leader says that this node
-/// is out of it for good; what is on disk is put aside. A group in which this node's role changes stays open and is served
-/// throughout. Leaders move the members towards the manifest's only while the manifest is fresh, because an old one
-/// might name fewer. A group that no manifest names any more stays where it is. A node that restarts
-/// while it leaves a group opens that group again without serving it, since it may still have a vote.
+/// At startup the node opens its groups and waits for them to be [ready][GroupReadiness] before it
+/// serves clients. It stops waiting for a slow group after a timeout if another group is ready.
+/// Groups that a later manifest assigns to the node are opened while it serves.
 ///
-/// Thread-safe. Opened by one thread, closed once.
+/// When a later manifest assigns a group only to other nodes, this node stops serving the group
+/// immediately. It leaves the group once the leader confirms that its removal is final, and then
+/// moves the group's files aside. A node that restarts while leaving a group reopens the group
+/// without serving it, because it may still be a voter. If only this node's role changes, the group
+/// stays open and is served throughout. A group that disappears from the manifest stays on the
+/// node.
+///
+/// Leaders change the membership to match the manifest only while the manifest is fresh, because an
+/// outdated one might name fewer members.
+///
+/// Thread-safe. Opened by one thread and closed once.
 final class HostedGroups {
     private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
 
     private static final long TEND_MS = 1_000;
 
-    /// Between two looks after the members if the cluster itself says who they are.
+    /// The interval between membership polls in a cluster without a control plane.
     private static final long AGREED_MS = 200;
 
-    /// So long a node that has a group ready waits for its other ones before it serves.
+    /// How long a node with one ready group waits for its other groups before it serves.
     private static final long PATIENCE_SECONDS = 10;
 
     private final RaftHost host;
@@ -57,26 +65,29 @@ final class HostedGroups {
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final Map<String, HostedGroup> groups = new ConcurrentSkipListMap<>();
 
-    /// Groups that a thread is opening, with how that ends. Guarded by this.
+    /// The groups that are being opened, each with the future of its result. Guarded by this.
     private final Map<String, CompletableFuture<Optional<HostedGroup>>> opening = new HashMap<>();
 
-    /// Groups that this node serves no more, of those that are open.
+    /// The open groups that this node no longer serves.
     private final Set<String> leaving = ConcurrentHashMap.newKeySet();
 
     private final ScheduledExecutorService changes =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().name("lattice-groups").daemon().factory());
 
-    /// Groups that couldn't be opened: what was opened of them may still be held. Guarded by this.
+    /// The groups that failed to open and may still hold resources. Guarded by this.
     private final Set<String> failed = new HashSet<>();
 
-    /// What was followed last. Guarded by this.
+    /// The manifest that was applied last. Guarded by this.
     private @Nullable Manifest followed;
 
     /// Guarded by this.
     private boolean closed;
 
-    /// @param agreed null with a control plane
+    /// Creates an empty set of groups.
+    ///
+    /// @param agreed the manifest with the members that the cluster agreed on; null with a control
+    ///     plane
     HostedGroups(RaftHost host, HostedGroup.NodeContext node, @Nullable AgreedManifest agreed) {
         this.host = host;
         this.node = node;
@@ -84,16 +95,18 @@ final class HostedGroups {
         this.care = new MembershipReconciler(node.manifests(), agreed);
     }
 
-    /// Completes when this node was removed from a cluster without a control plane, and has nothing to serve any more.
+    /// Returns a future that completes when this node has been removed from a cluster without a
+    /// control plane, and so has nothing left to serve.
     CompletableFuture<Void> removed() {
         return removed;
     }
 
-    /// Opens groups all at once, since nodes that found groups wait for each other in each, and returns when the node can serve. Those that
-    /// have data here come first, if there are more than there may be.
+    /// Opens the groups and returns when the node can serve. The groups are opened concurrently,
+    /// because nodes that bootstrap groups wait for each other in every group. If there are more
+    /// groups than the limit allows, those with local data take priority.
     ///
-    /// @throws IOException if one can't be opened by then; the others stay open. A group that this node
-    ///     is leaving fails the start only if no other is open
+    /// @throws IOException if a group fails to open before then; the others stay open. A group that
+    ///     this node is leaving fails the start only if no other is open
     void open(List<Placement> placements) throws IOException, InterruptedException {
         CompletableFuture<Void> end = new CompletableFuture<>();
         List<CompletableFuture<Void>> all = new ArrayList<>();
@@ -141,7 +154,7 @@ final class HostedGroups {
         }
     }
 
-    /// Waits for the groups of a node that has no place, and fails unless one of them is open.
+    /// Waits for the groups of a node that is leaving all of them, and fails unless one is open.
     private void awaitAny(List<CompletableFuture<?>> toLeave)
             throws IOException, InterruptedException {
         try {
@@ -161,7 +174,7 @@ final class HostedGroups {
         return !host.hasDataOf(RaftMapping.group(node.config(), placement));
     }
 
-    /// A failure as the caller of a plain method would have met it.
+    /// Returns or throws an asynchronous failure as a synchronous call would have thrown it.
     private static IOException unwrapped(@Nullable Throwable failure) throws InterruptedException {
         return switch (failure) {
             case IOException e -> e;
@@ -232,12 +245,13 @@ final class HostedGroups {
             }
             groups.put(group.name(), group);
             if (!closed) {
-                // Before it is served: it may lead, and its leases have to go on.
+                // Started before it is served: this node may be the leader, and lease time must
+                // advance.
                 group.start();
                 LOG.info("group {} is open", group.name());
             }
         });
-        // It was opened by a manifest that may not be the newest any more.
+        // The manifest may have changed while the group was being opened.
         if (followed != null && !closed) {
             follow(followed);
         }
@@ -253,13 +267,13 @@ final class HostedGroups {
         }
     }
 
-    /// Begins to bring the groups' members nearer to the manifest's.
+    /// Starts the periodic reconciliation of the groups' members with the manifest.
     void start() {
         long pause = agreed == null ? TEND_MS : AGREED_MS;
         var _ = changes.scheduleWithFixedDelay(this::tend, pause, pause, TimeUnit.MILLISECONDS);
     }
 
-    /// Looks who the members are if the cluster itself says so.
+    /// Polls the agreed membership of a cluster without a control plane.
     void lookAtMembers() {
         AgreedManifest manifest = agreed;
         if (manifest != null) {
@@ -267,7 +281,7 @@ final class HostedGroups {
         }
     }
 
-    /// Brings the members of the groups nearer to the manifest's.
+    /// Moves the membership of each group one step closer to the manifest.
     private void tend() {
         try {
             lookAtMembers();
@@ -283,13 +297,14 @@ final class HostedGroups {
             if (leaving.contains(group.name())) {
                 group.member().askWhetherGone(true, _ -> change(() -> left(group)));
             } else if (!group.hasLeader()) {
-                // It may have been removed while it was cut off, and no leader would tell it.
+                // This node may have been removed during a partition, and no leader would notify
+                // it.
                 group.member()
                         .askWhetherGone(
                                 false, gone -> change(() -> lost(group, gone.getRemoved())));
             }
         } catch (RuntimeException e) {
-            // The division may close meanwhile; the next look is soon.
+            // The Ratis division may close concurrently. The next poll retries soon.
             LOG.warn("the members of group {} could not be looked after", group.name(), e);
         }
     }
@@ -317,7 +332,8 @@ final class HostedGroups {
         }
     }
 
-    /// Closes a group that this node was leaving when a manifest gave it back: opened again, it finds out whether it is a member.
+    /// Closes a group that this node was leaving when a manifest assigned it back. On reopening,
+    /// the node finds out whether it is still a member.
     private void reopen(HostedGroup group) {
         close(
                 group,
@@ -327,6 +343,8 @@ final class HostedGroups {
                 });
     }
 
+    /// Handles the report that this node is no longer a member of a group.
+    ///
     /// @param forGood whether the member was removed by MemberRemove, so that it cannot come back
     private void lost(HostedGroup group, boolean forGood) {
         if (forGood) {
@@ -334,7 +352,8 @@ final class HostedGroups {
             return;
         }
         synchronized (this) {
-            // Each voter asked may say so, and the group may be open again by then.
+            // Every queried voter may report the removal, and the group may have been reopened
+            // since.
             if (groups.get(group.name()) != group || leaving.contains(group.name())) {
                 return;
             }
@@ -349,7 +368,8 @@ final class HostedGroups {
         void close() throws IOException;
     }
 
-    /// Closes a group that this node doesn't serve any more. Outside of the monitor, since it may take as long as closing a store.
+    /// Closes a group that this node no longer serves. The closing runs outside the monitor,
+    /// because it may take as long as closing a store.
     private void close(HostedGroup group, Closing closing) {
         String name = group.name();
         synchronized (this) {
@@ -357,7 +377,7 @@ final class HostedGroups {
                 return;
             }
             groups.remove(name);
-            // Not opened again before it is closed.
+            // Prevents the group from being reopened before it is closed.
             failed.add(name);
         }
         group.stop();
@@ -387,7 +407,8 @@ final class HostedGroups {
         }
     }
 
-    /// Goes by a later manifest.
+    /// Applies a later manifest: opens the groups that it assigns to this node, and starts leaving
+    /// those that it assigns elsewhere.
     synchronized void follow(Manifest manifest) {
         followed = manifest;
         List<Placement> placements;
@@ -398,7 +419,8 @@ final class HostedGroups {
             return;
         }
         Set<String> others = new HashSet<>(groups.keySet());
-        // One that waits to be founded has to know, and to say, that it isn't to be any more.
+        // A group that is waiting to bootstrap must also learn, and report, that it is no longer
+        // wanted here.
         others.addAll(opening.keySet());
         for (Placement placement : placements) {
             others.remove(placement.group());
@@ -416,7 +438,7 @@ final class HostedGroups {
         for (String name : others) {
             Manifest.Group elsewhere = manifest.groups().get(name);
             if (elsewhere != null) {
-                // As long as this node leads the group, it takes in who is to be there.
+                // While this node leads the group, it adds the members that the manifest names.
                 host.configure(RaftMapping.group(node.config(), name, elsewhere));
                 HostedGroup open = groups.get(name);
                 if (open != null) {
@@ -434,23 +456,23 @@ final class HostedGroups {
         return groups.values().iterator().next().services();
     }
 
-    /// Those that are open and not being left, ready or not, by name.
+    /// Returns the open groups that this node is not leaving, ready or not, sorted by name.
     Collection<HostedGroup> all() {
         return groups.values().stream().filter(group -> !leaving.contains(group.name())).toList();
     }
 
-    /// Those that this node serves, by name.
+    /// Returns the groups that this node serves, sorted by name.
     Collection<HostedGroup> served() {
         return all().stream().filter(HostedGroup::isReady).toList();
     }
 
-    /// The services of a group, null if it isn't served here.
+    /// Returns the services of a group, or null if this node does not serve the group.
     TenantRouter.@Nullable Services methods(String group) {
         HostedGroup here = groups.get(group);
         return here == null || leaving.contains(group) || !here.isReady() ? null : here.methods();
     }
 
-    /// Opens and leaves no group any more.
+    /// Stops opening and leaving groups.
     void stopChanging() {
         synchronized (this) {
             closed = true;
@@ -463,12 +485,12 @@ final class HostedGroups {
         groups.values().forEach(HostedGroup::stopWatches);
     }
 
-    /// Ends what would otherwise wait, when there are no new calls any more.
+    /// Ends the calls that would otherwise keep waiting. Called once no more calls are accepted.
     void stopWaiting() {
         groups.values().forEach(HostedGroup::stopWaiting);
     }
 
-    /// Ends what the groups do by themselves.
+    /// Stops the background tasks of all groups.
     void stop() {
         groups.values().forEach(HostedGroup::stop);
     }

@@ -12,13 +12,15 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What the cluster is called that a node joins. Whoever joins one of etcd's needn't know that: its members do.
+/// Discovers the name of the cluster that a node is joining, by asking the existing members.
+/// Lattice nodes need the name to talk to each other, but etcd does not require the operator of a
+/// joining member to supply it.
 public final class JoinedCluster {
     private static final Logger LOG = LoggerFactory.getLogger(JoinedCluster.class);
 
     private JoinedCluster() {}
 
-    /// Whether a node has no data, and is to get them from others.
+    /// Returns whether the node has no data and is configured to join an existing cluster.
     public static boolean isJoining(LatticeConfig config) throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
         return cluster.initialState() == InitialState.EXISTING
@@ -26,9 +28,11 @@ public final class JoinedCluster {
                 && RaftHost.nodeOf(config.paths().dataDir()).isEmpty();
     }
 
-    /// The configuration of a node that joins, with the name that the cluster has. If a member that was renamed has this node's id, the node gets another one; its member name stays. Waits for a member to answer.
+    /// Returns the configuration of a joining node with the cluster's actual name. Blocks until a
+    /// member responds. If a renamed member already uses this node's id, the node gets a different
+    /// id but keeps its member name.
     ///
-    /// @throws IOException if a file can't be read
+    /// @throws IOException if a file cannot be read
     public static LatticeConfig named(LatticeConfig config)
             throws IOException, InterruptedException {
         LatticeConfig.Cluster cluster = config.cluster();

@@ -65,32 +65,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One running node: consensus, state, and the client port. Started and stopped once.
+/// One running Lattice node. It wires together the Raft groups, their stores, the client port and
+/// telemetry, and defines the order in which they start and stop. An instance is started and
+/// stopped once.
 public final class LatticeNode {
     private static final Logger LOG = LoggerFactory.getLogger(LatticeNode.class);
 
-    /// Exit status of a process that ended itself because it could not go on without losing or forking data.
+    /// The exit status of a process that halted because continuing could lose data or make replicas
+    /// diverge.
     public static final int FATAL_EXIT_STATUS = 70;
 
     private static final long HALT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /// Reads that may wait for a thread; further ones are refused.
+    /// The maximum number of reads that may wait for a thread. Further reads are rejected.
     private static final int SCANS_WAITING_MAX = 10_000;
 
-    /// For a TLS handshake, and for the head of a request.
+    /// The timeout for a TLS handshake, and for receiving the headers of a request.
     private static final Duration HANDSHAKE_TIME = Duration.ofSeconds(10);
 
-    /// For the body of a request to the JSON gateway.
+    /// The timeout for receiving the body of a request to the JSON gateway.
     private static final Duration BODY_TIME = Duration.ofMinutes(1);
 
-    /// For other nodes to take over what this one leads before it stops.
+    /// The time allowed for transferring leadership to other nodes before this node stops.
     private static final Duration HAND_OVER_TIME = Duration.ofSeconds(3);
 
-    /// Threads that read the history for watchers that are behind.
+    /// The number of threads that read the history for unsynced watchers.
     private static final int WATCH_HISTORY_THREADS = 2;
 
-    /// Threads that see for all groups whether a tick of the leases, or a look at what tenants store, is due. Two, since a look may flush
-    /// a store.
+    /// The number of threads that run the periodic tasks of all groups, such as lease ticks and
+    /// measuring the tenants' storage. There are two because a measurement may flush a store.
     private static final int LOOK_THREADS = 2;
 
     private final OpenFiles files = OpenFiles.ofProcess();
@@ -168,7 +171,8 @@ public final class LatticeNode {
                                 fair(manifest, scans, scanThreads, SCANS_WAITING_MAX),
                                 reads,
                                 watchHistory,
-                                // The limit on streams bounds the passes that wait.
+                                // The limit on watch streams already bounds the number of queued
+                                // history reads.
                                 fair(
                                         manifest,
                                         watchHistory,
@@ -192,11 +196,10 @@ public final class LatticeNode {
                         MaintenanceService.ETCD_VERSION);
         this.status = new NodeStatus(groups, tenants, manifests.source());
         HealthEndpoints endpoints = new HealthEndpoints(status);
-        // Before the groups, which may take long: whoever asks whether the process lives has to get
-        // an answer meanwhile.
+        // Opening the groups may take long, and liveness probes need a response in the meantime.
         this.telemetry = openTelemetry(endpoints, clientTls);
         openGroups(placements);
-        // Before a manifest that came meanwhile has this node leave what it has opened.
+        // Must run before a manifest that arrived meanwhile makes this node leave its groups.
         List<ServerServiceDefinition> services = services();
         manifests.follow(changed -> {
             tenants.refresh();
@@ -268,7 +271,7 @@ public final class LatticeNode {
         return start(config, ResponseMemory::new);
     }
 
-    /// The same with other time limits for clients that read slowly.
+    /// Starts a node with custom timeouts for clients that read slowly.
     static LatticeNode start(LatticeConfig config, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
         try {
@@ -291,7 +294,8 @@ public final class LatticeNode {
         }
     }
 
-    /// A lone node that nobody gave an id goes by the one that its data has: the host name of a container changes.
+    /// Returns the configuration with the node id stored in the data directory, if this is a single
+    /// node without a configured id. The default id is the host name, which changes in containers.
     static LatticeConfig named(LatticeConfig config) throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
         if (cluster.nodeIdGiven() || cluster.peers().size() != 1) {
@@ -303,8 +307,9 @@ public final class LatticeNode {
                 .orElse(config);
     }
 
-    /// With several tenants, one thread is left to the others whatever one of them does. With a control plane there may be
-    /// several at any time.
+    /// Returns an executor that schedules the threads fairly among tenants. With several tenants,
+    /// no tenant may occupy all threads: one is left for the others. With a control plane, tenants
+    /// may be added at any time, so the same rule applies.
     private FairExecutor fair(Manifest manifest, Executor threads, int count, int waitingMax) {
         boolean alone =
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE
@@ -333,7 +338,7 @@ public final class LatticeNode {
         return groups.all().stream().map(group -> of.apply(group.raft().metrics())).toList();
     }
 
-    /// Null if none is wanted.
+    /// Returns the audit log, or null if none is configured.
     private @Nullable AuditLog auditLog(TenantAdmission admission) {
         LatticeConfig.AuditLog audit = config.telemetry().auditLog();
         return audit == null
@@ -394,7 +399,8 @@ public final class LatticeNode {
                 telemetry == null ? null : telemetry::exposition);
     }
 
-    /// As many as are configured, if files are left for log and store then.
+    /// Returns the configured connection limit, reduced if necessary to leave enough file
+    /// descriptors for the Raft log and the stores.
     private int connectionsMax() {
         int stores = Math.max(1, groups.all().size());
         int tables =
@@ -438,7 +444,8 @@ public final class LatticeNode {
                                 material, clients, versions, config.grpc().cipherSuites()));
     }
 
-    /// Has the process end when memory runs out, whoever notices. The runtime does that by itself for its heap only.
+    /// Makes an uncaught `OutOfMemoryError` on any thread end the process. The Java runtime does
+    /// that by itself only when the heap is exhausted.
     public static void endWithoutMemory() {
         Thread.setDefaultUncaughtExceptionHandler((thread, e) -> {
             if (e instanceof OutOfMemoryError) {
@@ -449,7 +456,8 @@ public final class LatticeNode {
         });
     }
 
-    /// Ends the process at once: after this, going on could lose what was acknowledged or make replicas differ.
+    /// Halts the process immediately, because continuing could lose acknowledged writes or make
+    /// replicas diverge.
     private static void fatal(String what, Throwable cause) {
         // Logging may block, on a full disk for example, and must not keep the process alive.
         Thread.ofPlatform()
@@ -474,25 +482,27 @@ public final class LatticeNode {
                 config.cluster().nodeId(),
                 config.paths().walDir(),
                 config.paths().dataDir());
-        // Not on the thread that looks after the members: stopping ends it.
+        // Uses a separate thread, because stopping shuts down the thread that polls the membership.
         Thread.ofPlatform().name("lattice-removed").start(this::stop);
     }
 
-    /// Reads whose clients take their time.
+    /// Returns the reads in flight whose clients consume the response slowly.
     ActiveReads reads() {
         return reads;
     }
 
-    /// Waits until [#stop] is done.
+    /// Waits until [#stop] has finished.
     ///
-    /// @return whether it stopped because it was removed from the cluster
+    /// @return whether the node stopped because it was removed from the cluster
     public boolean awaitStopped() throws InterruptedException {
         stopped.await();
         return removed;
     }
 
-    /// Stops in order: health says so, leaderships are handed over, no new calls, those under way finish, then consensus and the state.
-    /// Watches, keepalives and calls that wait for a lock or to lead are ended, as they would not end by themselves.
+    /// Stops the node gracefully. The node reports itself unhealthy, transfers its leaderships,
+    /// rejects further calls, drains the calls in flight, and finally closes Raft and the stores.
+    /// Watches, keep-alives, and waiting lock and election calls are ended, because they would not
+    /// end by themselves.
     public void stop() {
         LOG.info("stopping");
         observer.drain(NodeSnapshot.Drain.DRAINING);
@@ -506,9 +516,9 @@ public final class LatticeNode {
             clientPort.shutdown();
             groups.stopWaiting();
             if (!clientPort.drain(config.admin().drainTimeout())) {
-                LOG.info("calls are still under way after the drain timeout: they were cut off");
+                LOG.info("calls are still in flight after the drain timeout: they were cut off");
             }
-            // Not earlier: leases go on while calls are drained.
+            // Only after the drain, because lease time must keep advancing while calls finish.
             groups.stop();
             observer.drain(NodeSnapshot.Drain.STOPPED);
             observer.close();

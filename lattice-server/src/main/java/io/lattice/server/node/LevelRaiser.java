@@ -16,8 +16,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Ends an upgrade: once all members of a group run a version with a higher feature level, the leader has the group agree on it. From
-/// then on an older version can't come back. Looks now and then, until the group has this version's level.
+/// Completes a rolling upgrade by raising a Raft group's feature level, the replicated number that
+/// determines which features the members may use. Once all members run a version with a higher
+/// level, the leader proposes that level. After that, an older version cannot rejoin the group.
+/// Polls every second until the group has reached this version's level.
 final class LevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(LevelRaiser.class);
     private static final long POLL_MS = 1_000;
@@ -27,10 +29,12 @@ final class LevelRaiser {
     private final ScheduledExecutorService scheduler;
     private volatile boolean stopping;
 
-    /// What the last look found. Each look comes after the one before.
+    /// The level that the last poll found. Polls never overlap.
     private int agreed = Integer.MAX_VALUE;
 
-    /// @param scheduler shared by all groups
+    /// Creates the level raiser of one group.
+    ///
+    /// @param scheduler the scheduler that all groups share
     LevelRaiser(String groupName, GroupHandle group, ScheduledExecutorService scheduler) {
         this.groupName = groupName;
         this.group = group;
@@ -66,7 +70,7 @@ final class LevelRaiser {
                 raiseTo(common);
             }
         } catch (RuntimeException e) {
-            // The group may close meanwhile, or its store be replaced.
+            // The group may close concurrently, or its store may be replaced.
             LOG.debug("group {} could not be looked at", groupName, e);
         }
         try {
@@ -76,7 +80,8 @@ final class LevelRaiser {
         }
     }
 
-    /// The lowest of all that Raft counts as members, also of those that haven't told yet.
+    /// Returns the lowest feature level among the Raft members. A member that has not published its
+    /// level yet counts as 0.
     private int commonLevel(Map<String, PublishMember> published) {
         return group.members().stream()
                 .mapToInt(member -> {

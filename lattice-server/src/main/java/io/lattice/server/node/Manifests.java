@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Where this node's manifest comes from: its configuration, or the control plane. Opened and closed once.
+/// Owns the source of this node's manifest, the description of the tenants and of the nodes that
+/// host each Raft group. The source is the configuration in standalone mode, and the control plane
+/// otherwise. An instance is opened and closed once.
 final class Manifests implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Manifests.class);
     private static final Duration REMINDER = Duration.ofSeconds(10);
@@ -40,11 +42,12 @@ final class Manifests implements AutoCloseable {
         this.agreed = agreed;
     }
 
-    /// Opens what the configuration says. With a control plane, waits until it has a manifest, or the disk has one, since without
-    /// it the node has no place.
+    /// Opens the configured manifest source. With a control plane, blocks until a manifest is
+    /// available from the control plane or from disk, because the node cannot know its groups
+    /// without one.
     ///
-    /// @param certificates follow the files for the control plane from now on
-    /// @throws IOException if the certificates can't be used
+    /// @param certificates watches the control plane's TLS files for changes after this call
+    /// @throws IOException if the certificates cannot be used
     static Manifests open(LatticeConfig config, TlsReloader certificates)
             throws IOException, InterruptedException {
         return switch (config.controlPlane().mode()) {
@@ -115,7 +118,7 @@ final class Manifests implements AutoCloseable {
         return source;
     }
 
-    /// Has every further manifest told.
+    /// Registers the callback that receives every later manifest.
     void follow(Consumer<Manifest> listener) {
         if (agent != null) {
             agent.follow(listener);
@@ -125,12 +128,13 @@ final class Manifests implements AutoCloseable {
         }
     }
 
-    /// The manifest whose members the cluster itself may change; null with a control plane.
+    /// Returns the manifest whose members the cluster itself may change, or null with a control
+    /// plane.
     @Nullable AgreedManifest agreed() {
         return agreed;
     }
 
-    /// Whether the control plane has a manifest that isn't taken.
+    /// Returns whether this node has rejected the control plane's current manifest.
     boolean isRefusing() {
         return agent != null && agent.refused() != null;
     }

@@ -19,9 +19,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes this node's client URLs known to the whole cluster by a replicated command, so that MemberList answers them
-/// anywhere. Tries until the state says so, and looks again now and then: a log that is still being replayed may hold what this node told
-/// in a former life. Publishing twice the same changes nothing.
+/// Publishes this node's member details, such as its client URLs, through a replicated command, so
+/// that MemberList returns them on every node. It retries until the replicated state contains the
+/// details. It then keeps checking periodically, because log replay may overwrite them with details
+/// from an earlier run of this node. Publishing is idempotent.
 final class MemberPublisher {
     private static final Logger LOG = LoggerFactory.getLogger(MemberPublisher.class);
     private static final long RETRY_MS = 500;
@@ -35,8 +36,10 @@ final class MemberPublisher {
     private final CompletableFuture<Void> published = new CompletableFuture<>();
     private volatile boolean stopping;
 
-    /// @param headers told this node's member id
-    /// @param scheduler shared by all groups
+    /// Creates the publisher of one group.
+    ///
+    /// @param headers receives this node's member id for the response headers
+    /// @param scheduler the scheduler that all groups share
     MemberPublisher(
             GroupHandle group,
             Headers headers,
@@ -50,7 +53,7 @@ final class MemberPublisher {
         this.scheduler = scheduler;
     }
 
-    /// What is to be known of this node. Raft has it at the address by which it was added.
+    /// Returns the details to publish. The Raft address is the one under which the node was added.
     private PublishMember details() {
         String raftId = group.view().raftId();
         String address = group.view().addressOf(raftId);
@@ -70,9 +73,11 @@ final class MemberPublisher {
         scheduler.execute(this::publish);
     }
 
-    /// Finds out which member this node is. Call it when all is applied that was acknowledged before.
+    /// Determines this node's member id. Must be called after all previously acknowledged writes
+    /// have been applied.
     ///
-    /// @return completes when it is known: at once, or when a new member has told about itself
+    /// @return a future that completes when the id is known: immediately, or for a newly added
+    ///     member after it has published its details
     CompletableFuture<Void> identify() {
         return isNew() ? published.thenRun(this::answerAsMember) : known();
     }
@@ -86,7 +91,7 @@ final class MemberPublisher {
         headers.answerAs(MemberIds.of(group, group.view().raftId()));
     }
 
-    /// Whether this node was added by its peer URL, and nobody knows its name yet.
+    /// Returns whether this node was added by its peer URL and has not published its name yet.
     private boolean isNew() {
         AgreedMembers agreed = group.agreedMembers();
         return !agreed.isEmpty() && agreed.ofNode(config.cluster().nodeId()).isEmpty();

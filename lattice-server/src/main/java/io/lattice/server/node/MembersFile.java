@@ -13,8 +13,10 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeSet;
 
-/// A file `MEMBERS` in the data directory: whom this node last knew as the cluster's members, so that it finds them when it starts. Who
-/// they are is in the state, which can be read only later. Not thread-safe.
+/// Reads and writes the file `MEMBERS` in the data directory, which records the cluster's members
+/// as this node last knew them. The node uses the file to find its peers at startup. The
+/// authoritative member list is in the replicated state, which becomes readable only later. Not
+/// thread-safe.
 record MembersFile(Path directory) {
     private static final String NAME = "MEMBERS";
 
@@ -26,13 +28,15 @@ record MembersFile(Path directory) {
     private static final String VOTER = "voter ";
     private static final String LISTENER = "listener ";
 
-    /// What the file says.
+    /// The content of the members file.
     ///
-    /// @param index of the last log entry that counts in it; states before that are older
-    /// @param leaving whether this node is not among the members, but may still have a vote in Raft
+    /// @param index the index of the last log entry reflected in the file; a state with a lower
+    ///     index is older than the file
+    /// @param leaving whether this node is no longer among the members but may still be a Raft
+    ///     voter
     record Known(Manifest.Group members, long index, boolean leaving) {}
 
-    /// What was last written; empty if the members were never changed.
+    /// Returns the last written content, or empty if the membership has never changed.
     Optional<Known> read() throws IOException {
         Path file = directory.resolve(NAME);
         if (!Files.exists(file)) {
@@ -60,7 +64,7 @@ record MembersFile(Path directory) {
                 : Optional.of(new Known(new Manifest.Group(voters, listeners), index, leaving));
     }
 
-    /// Takes the index out of the file's content.
+    /// Removes the log index from the file's properties and returns it.
     private static long index(Path file, Properties stored) throws IOException {
         Object index = stored.remove(INDEX);
         try {
@@ -71,7 +75,7 @@ record MembersFile(Path directory) {
         }
     }
 
-    /// Replaces it.
+    /// Replaces the content of the file.
     void write(Known known) throws IOException {
         Manifest.Group members = known.members();
         Properties content = new Properties();

@@ -9,12 +9,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What the leader of a group does so that Raft has the members that the manifest names, where they are. An old manifest might name fewer, so
-/// nothing is done by it.
+/// Changes a Raft group's membership, on the leader, to match the members and addresses in the
+/// manifest (the description of the desired groups). It does nothing unless the manifest is fresh,
+/// because an outdated one might name fewer members.
 ///
-/// @param agreed the same manifest if the cluster itself may change its members; null with a control plane
+/// @param agreed the same manifest, if the cluster itself may change its members; null with a
+///     control plane
 record MembershipReconciler(ManifestSource manifests, @Nullable AgreedManifest agreed) {
-    /// Takes the next step, if this node leads and there is one.
+    /// Makes the next membership change, if this node is the leader and a change is needed.
     void tend(HostedGroup group) {
         Manifest.Group wanted = manifests.current().groups().get(group.name());
         if (wanted == null || manifests.state() != CacheState.FRESH) {
@@ -28,8 +30,8 @@ record MembershipReconciler(ManifestSource manifests, @Nullable AgreedManifest a
             group.member().readdress(addresses(wanted));
             group.member().reconcile(voters, listeners, false);
         } else if (voters.size() == 1 && group.raft().members().size() == 1) {
-            // A node without others is where its configuration says: so it can get an address at
-            // which others reach it, and then get others.
+            // A single node takes its address from the configuration. The operator can thus give it
+            // a reachable address first, and add members afterwards.
             group.member().readdress(addresses(wanted));
         }
     }

@@ -8,15 +8,16 @@ import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.util.List;
 
-/// `lattice start --force-new-cluster`: what comes before the start.
+/// Implements `lattice start --force-new-cluster`: makes this node the only voter of its Raft
+/// groups before the node starts.
 public final class NewCluster {
     private NewCluster() {}
 
-    /// Makes this node the only voter of what it has: the data of a cluster whose majority is lost for
-    /// good, a restored snapshot, or nothing.
+    /// Makes this node the only voter of its groups. The node may hold the data of a cluster that
+    /// has permanently lost its quorum, a restored snapshot, or no data.
     ///
-    /// @throws IOException if other members are running, or a directory can't be used; the message says
-    ///     what to do
+    /// @throws IOException if other members are running, or a directory cannot be used; the message
+    ///     says what to do
     public static void force(LatticeConfig given) throws IOException, InterruptedException {
         LatticeConfig config = LatticeNode.named(given);
         boolean standalone =

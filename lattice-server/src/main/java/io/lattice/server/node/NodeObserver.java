@@ -34,27 +34,29 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Looks at a node for those who ask how it is. What costs something is looked at by a thread of its own, now and then: whether
-/// linearizable reads are served, and how many keys there are.
+/// Collects a node's current state into a [NodeSnapshot] for the metrics and the status page. A
+/// dedicated thread periodically runs the expensive checks: it probes whether linearizable reads
+/// succeed, and counts the keys of each tenant.
 final class NodeObserver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeObserver.class);
     private static final long PROBE_MS = 2_000;
 
-    /// An answer older than this proves nothing any more.
+    /// How long a successful probe counts as evidence that linearizable reads work.
     private static final long PROBE_VALID_NANOS = TimeUnit.SECONDS.toNanos(6);
 
-    /// How long other nodes take to answer is measured every 10 s.
+    /// The round-trip time to the other nodes is measured on every fifth probe, that is every 10 s.
     private static final int PROBES_PER_ROUND_TRIP = 5;
 
     private static final long COUNT_MS = 15_000;
 
-    /// At least so many times as long as a count took passes before the next one.
+    /// The minimum pause after a key count, as a multiple of the time that the count took.
     private static final int COUNT_PAUSE_FACTOR = 200;
 
-    /// Until the store knows how many there are, keys are counted one by one up to this number, some 50 ms of work.
+    /// The maximum number of keys to count by scanning (about 50 ms of work) while the store does
+    /// not know its key counts yet.
     private static final int KEYS_COUNTED_MAX = 100_000;
 
-    /// Instead of the revision: the number is looked at again in any case.
+    /// A placeholder revision that forces a recount, used when a count may be an estimate.
     private static final long PERHAPS_ESTIMATED = -1;
 
     private final LatticeConfig config;
@@ -71,7 +73,7 @@ final class NodeObserver implements AutoCloseable {
     private final Map<String, Long> confirmedNanos = new ConcurrentHashMap<>();
 
     private final Map<String, Counted> counted = new ConcurrentHashMap<>();
-    // Of the observing thread.
+    // Confined to the observer thread.
     private int probes;
     private long countedNanos = System.nanoTime();
     private long countWaitNanos;
@@ -79,7 +81,7 @@ final class NodeObserver implements AutoCloseable {
     private final AppliedTotals applied = new AppliedTotals();
     private final Map<String, Stored> lastStored = new ConcurrentHashMap<>();
 
-    /// What is read of a group's store.
+    /// The figures read from one group's store.
     private record Stored(
             Map<String, PublishMember> published,
             List<NodeSnapshot.Tenant> tenants,
@@ -116,14 +118,14 @@ final class NodeObserver implements AutoCloseable {
                         () -> guarded(this::countKeys), 0, COUNT_MS, TimeUnit.MILLISECONDS);
     }
 
-    /// A look that fails must not be the last one.
+    /// Runs a poll and logs its failure, which would otherwise cancel all later runs.
     private static void guarded(Runnable poll) {
         try {
             poll.run();
         } catch (StoreUnavailableException e) {
             LOG.debug("a snapshot is being installed", e);
         } catch (RuntimeException e) {
-            LOG.warn("a look at this node failed", e);
+            LOG.warn("polling the state of this node failed", e);
         }
     }
 
@@ -135,7 +137,7 @@ final class NodeObserver implements AutoCloseable {
         }
     }
 
-    /// What went between this node and the others.
+    /// Returns the traffic statistics between this node and each peer.
     List<PeerLink> links() {
         Map<String, PeerLink> links = new TreeMap<>();
         for (HostedGroup group : groups.all()) {
@@ -193,7 +195,9 @@ final class NodeObserver implements AutoCloseable {
         }
     }
 
-    /// Soon after a start, beyond what is counted here, the tenant's part by bytes of RocksDB's estimate for all tenants.
+    /// Counts a tenant's keys. Shortly after startup the store does not know its counts, so the
+    /// keys are scanned. Beyond the scan limit, the result is RocksDB's estimate for all tenants,
+    /// scaled by this tenant's fraction of the bytes.
     private long count(StateStore store, ReadView view, Tenant tenant) {
         KeyReader reader = view.keyspace(tenant.keyspace());
         KeyRange all = KeyRange.all(tenant.keyspace());
@@ -216,12 +220,13 @@ final class NodeObserver implements AutoCloseable {
         return Math.max(count[0], Math.round(store.estimatedKeys() * part));
     }
 
-    /// The node stops taking calls, or has stopped.
+    /// Records that the node is draining or has stopped.
     void drain(NodeSnapshot.Drain state) {
         drain = state;
     }
 
-    /// The node as it is now. While a snapshot of a leader's is taken up, what is stored in its group shows as it was.
+    /// Returns the node's current state. While a group installs a snapshot from its leader, the
+    /// last known storage figures of that group are reported.
     NodeSnapshot poll() {
         List<NodeSnapshot.Group> looked = new ArrayList<>();
         List<NodeSnapshot.Tenant> held = new ArrayList<>();
@@ -260,7 +265,7 @@ final class NodeObserver implements AutoCloseable {
                 watchStreams);
     }
 
-    /// The one that it has in its first group; empty without any.
+    /// Returns this node's member id in its first group, or an empty string if it has no group.
     private String memberId() {
         return groups.all().stream()
                 .findFirst()

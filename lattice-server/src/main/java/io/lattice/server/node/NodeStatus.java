@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What the health endpoints are told about this node. Thread-safe.
+/// Reports this node's state to the health endpoints: leadership, alarms, readiness, and whether
+/// reads succeed. Thread-safe.
 final class NodeStatus implements NodeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStatus.class);
 
@@ -34,7 +35,7 @@ final class NodeStatus implements NodeHealth {
         this.manifests = manifests;
     }
 
-    /// From now on the node takes requests, or takes none. It takes none at first.
+    /// Sets whether the node accepts requests. Initially it does not.
     void serving(boolean takesRequests) {
         serving = takesRequests;
     }
@@ -45,7 +46,8 @@ final class NodeStatus implements NodeHealth {
         return !served.isEmpty() && served.stream().allMatch(HostedGroup::hasLeader);
     }
 
-    /// The default tenant's. Others may not take this node from everybody: they raise alarms themselves.
+    /// Returns the alarms of the default tenant only. Tenants can raise alarms themselves, and
+    /// another tenant must not be able to mark the node unhealthy for all clients.
     @Override
     public List<String> alarms() {
         return ofDefaultTenant((group, tenant) ->
@@ -56,7 +58,8 @@ final class NodeStatus implements NodeHealth {
                 .orElse(List.of());
     }
 
-    /// Empty if it isn't served here.
+    /// Runs a query on the default tenant. Returns empty if this node does not serve that tenant,
+    /// or its store is unavailable.
     private <T> Optional<T> ofDefaultTenant(BiFunction<HostedGroup, Tenant, T> question) {
         Tenant tenant = tenants.get().defaultTenant();
         if (tenant == null) {
@@ -73,7 +76,8 @@ final class NodeStatus implements NodeHealth {
         }
     }
 
-    /// Of every group: the first that can't be read tells why. A node that serves none is alive.
+    /// Tests a read in every served group, and reports the reason of the first failure. A node that
+    /// serves no group passes the serializable test, so it counts as alive.
     @Override
     public void read(boolean linearizable, Consumer<@Nullable String> result) {
         List<HostedGroup> served = List.copyOf(groups.served());
@@ -109,7 +113,9 @@ final class NodeStatus implements NodeHealth {
                         refusal -> next.accept(refusal.getStatus().getDescription()));
     }
 
-    /// @return what a client would be told; null if the store can be read
+    /// Tests whether a group's store can be read.
+    ///
+    /// @return the error message that a client would receive, or null if the store can be read
     private static @Nullable String readStore(HostedGroup group) {
         try (ReadView view = group.raft().store().view()) {
             long _ = view.appliedIndex();

@@ -16,6 +16,8 @@ final class PeriodicTask {
     private volatile @Nullable Future<?> scheduled;
     private volatile boolean stopping;
 
+    /// Creates a task that is not started yet.
+    ///
     /// @param onFailure receives what the poll throws, unless the task has been stopped
     PeriodicTask(
             ScheduledExecutorService scheduler,

@@ -19,15 +19,16 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// This node's place in one Raft group.
+/// The assignment of this node to one Raft group, taken from the manifest (the description of the
+/// tenants and of the nodes that host each group).
 ///
 /// @param group the group's name in the manifest
-/// @param members of the group, as the manifest has it
-/// @param self this node, which is one of them unless it [is leaving][#isLeaving]
+/// @param members the group's members according to the manifest
+/// @param self this node, which is one of the members unless it [is leaving][#isLeaving]
 record Placement(String group, Manifest.Group members, Manifest.Replica self) {
-    /// Finds the node's places in a manifest, by the names of their groups.
+    /// Returns the node's placements in a manifest, sorted by group name.
     ///
-    /// @throws IOException if the node has no place, or the configuration contradicts it
+    /// @throws IOException if the node has no placement, or the configuration contradicts one
     static List<Placement> atLeastOne(LatticeConfig config, Manifest manifest) throws IOException {
         List<Placement> placements = of(config, manifest);
         if (placements.isEmpty()) {
@@ -36,10 +37,11 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
         return placements;
     }
 
-    /// Finds the groups that the node opens at its start: its places, and then the groups that it has
-    /// data of and no place in. It may still be a voter of those, whose majority depends on it.
+    /// Returns the groups that the node opens at startup: first its placements, then the groups
+    /// that it has data for but is no longer assigned to. It may still be a voter in those groups,
+    /// and their quorum may depend on it.
     ///
-    /// @throws IOException if there is no such group, or the configuration contradicts a place
+    /// @throws IOException if there is no such group, or the configuration contradicts a placement
     static List<Placement> toOpen(LatticeConfig config, Manifest manifest) throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
         Manifest.Replica self =
@@ -69,9 +71,9 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
                                 new TreeSet<>(manifest.groups().keySet())));
     }
 
-    /// Finds the node's places in a manifest, by the names of their groups; none if it has none.
+    /// Returns the node's placements in a manifest, sorted by group name. The list may be empty.
     ///
-    /// @throws IOException if the configuration contradicts it
+    /// @throws IOException if the configuration contradicts a placement
     static List<Placement> of(LatticeConfig config, Manifest manifest) throws IOException {
         String nodeId = config.cluster().nodeId();
         List<Placement> placements = new ArrayList<>();
@@ -91,17 +93,17 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
         return placements;
     }
 
-    /// Whether there is no other voter.
+    /// Returns whether the group has a single voter and this node is not leaving it.
     boolean alone() {
         return members.voters().size() == 1 && !isLeaving();
     }
 
-    /// Whether the node has the group's data, and is no longer wanted as a member.
+    /// Returns whether the node has the group's data but is no longer wanted as a member.
     boolean isLeaving() {
         return !members.hasNode(self.nodeId());
     }
 
-    /// Whether this node has the group's data without a vote.
+    /// Returns whether this node is a listener (a non-voting replica) of the group.
     boolean listens() {
         return members.listeners().contains(self);
     }
@@ -119,15 +121,16 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
         }
     }
 
-    /// Groups of clusters of different names are different, so that their nodes never take each other for peers. The first group's
-    /// is the one of a cluster without a control plane, which can so get one.
+    /// Returns a group's Raft id. The id depends on the cluster name, so nodes of differently named
+    /// clusters never mistake each other for peers. The first group has the same id as the only
+    /// group of a standalone cluster, so such a cluster can adopt a control plane later.
     static UUID groupId(String cluster, String group) {
         return group.equals(StandaloneManifest.GROUP)
                 ? clusterId(cluster)
                 : id("lattice/" + cluster + "/" + group);
     }
 
-    /// The cluster's own.
+    /// Returns the id of the cluster itself.
     static UUID clusterId(String cluster) {
         return id("lattice/" + cluster);
     }
@@ -136,7 +139,8 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
         return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
     }
 
-    /// What clients are told of where this node is: what the manifest says, or else the configuration.
+    /// Returns the client URLs that this node advertises: those in the manifest, or else the
+    /// configured ones.
     List<String> clientUrls(LatticeConfig config) {
         return self.clientUrls().isEmpty()
                 ? config.cluster().clientUrls().stream().map(URI::toString).toList()

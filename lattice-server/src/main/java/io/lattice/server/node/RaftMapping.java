@@ -30,20 +30,22 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The configuration in the Raft edge's terms.
+/// Converts the node's configuration and manifest (the description of its Raft groups) into the
+/// settings objects of the `lattice-raft` module.
 final class RaftMapping {
-    /// Commands wait in memory: bounded by bytes too, since one may have the size of the request limit.
+    /// The byte limit of the in-memory proposal queue. A limit on the count is not enough, because
+    /// each command may be as large as the request size limit.
     private static final long QUEUE_BYTES_MAX =
             Math.clamp(Runtime.getRuntime().maxMemory() / 8, 8L << 20, 64L << 20);
 
     private RaftMapping() {}
 
-    /// A group as its members are to have it.
+    /// Returns the settings of a group that this node is placed in.
     static GroupSettings group(LatticeConfig config, Placement placement) {
         return group(config, placement.group(), placement.members());
     }
 
-    /// A group of a manifest, in which this node may have no place.
+    /// Returns the settings of a manifest's group, which need not include this node.
     static GroupSettings group(LatticeConfig config, String name, Manifest.Group group) {
         boolean standalone =
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
@@ -57,7 +59,8 @@ final class RaftMapping {
                 durability(config, group));
     }
 
-    /// What the manifest gives wins, so that it is the same on all nodes.
+    /// Returns a group's durability mode. The manifest overrides the configuration, so that the
+    /// mode is the same on all nodes.
     private static Durability durability(LatticeConfig config, Manifest.Group group) {
         Manifest.Durability given = group.durability();
         return given != null
@@ -83,9 +86,9 @@ final class RaftMapping {
                 .toList();
     }
 
-    /// The TLS between the nodes; null for plain text.
+    /// Returns the TLS setup between the nodes, or null for plain text.
     ///
-    /// @param certificates follows its files, once started
+    /// @param certificates reloads the TLS files when they change, once it is started
     static @Nullable NodeTls tls(LatticeConfig.Cluster cluster, TlsReloader certificates)
             throws IOException {
         TlsFiles port = cluster.tls();
@@ -101,8 +104,10 @@ final class RaftMapping {
                         TlsMaterial.load(caller).isForServers());
     }
 
-    /// @param placements this node's places
-    /// @param tls of the Raft port; null for plain text
+    /// Returns the node-wide Raft settings.
+    ///
+    /// @param placements this node's group assignments
+    /// @param tls the TLS setup of the Raft port; null for plain text
     static RaftSettings settings(
             LatticeConfig config, List<Placement> placements, @Nullable NodeTls tls)
             throws IOException {
@@ -117,7 +122,7 @@ final class RaftMapping {
                         config.paths().walDir(),
                         NodeSettings.currentBoot()),
                 new RatisSettings(
-                        // With a control plane a group with others may come at any time.
+                        // A control plane may assign a group with other members at any time.
                         config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE
                                 && placements.stream().allMatch(Placement::alone),
                         cluster.raftBind().isWildcard() ? "" : cluster.raftBind().host(),

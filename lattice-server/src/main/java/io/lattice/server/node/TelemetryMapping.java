@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Which ports of its own a node's telemetry has.
+/// Converts the `telemetry` configuration into the addresses of the node's dedicated metrics ports.
 final class TelemetryMapping {
     private TelemetryMapping() {}
 
-    /// @param tls the client port's
-    /// @throws IOException if a host can't be resolved
+    /// Returns the plain-text and TLS addresses on which telemetry is served.
+    ///
+    /// @param tls the client port's TLS setup, which the TLS addresses share
+    /// @throws IOException if a host cannot be resolved
     static TelemetryPorts ports(LatticeConfig.Telemetry config, @Nullable PortTls tls)
             throws IOException {
         List<InetSocketAddress> plain = new ArrayList<>();

@@ -10,13 +10,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/// The configuration's tenants in the terms of the manifest.
+/// Converts the tenant settings of the configuration into the types of the manifest, the
+/// description of a cluster's tenants and Raft groups.
 final class TenantMapping {
     private TenantMapping() {}
 
-    /// What the configuration says of tenants whose documents say nothing.
+    /// Returns the configured defaults for settings that a tenant's manifest document omits.
     static TenantDefaults defaults(LatticeConfig config) {
-        // With a control plane no tenant has a table of its own, so any has what holds for all.
+        // With a control plane no tenant has its own TOML table, so any tenant has the shared
+        // defaults.
         TenantConfig any =
                 Objects.requireNonNull(
                         config.tenants().tenants().get(config.tenants().defaultTenant()));
@@ -24,7 +26,7 @@ final class TenantMapping {
                 any.leaseTtl(), any.quota(), config.tenants().watchIdleTimeout(), any.compaction());
     }
 
-    /// The manifest of a cluster without a control plane.
+    /// Returns the manifest of a cluster without a control plane.
     static StandaloneManifest standalone(LatticeConfig config) {
         Map<String, StandaloneManifest.Entry> entries = new HashMap<>();
         config.tenants()

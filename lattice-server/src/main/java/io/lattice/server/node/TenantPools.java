@@ -13,10 +13,12 @@ import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps a node's [Pools] divided among the tenants of the groups that it hosts, and lets the pools
-/// count what those groups store. Thread-safe.
+/// Keeps a node's resource [Pools] (its budgets for watchers, leases, response memory and so on)
+/// divided among the tenants of the Raft groups that it hosts. It also reports to the pools how
+/// many leases and how much authentication data each tenant has stored. Thread-safe.
 final class TenantPools {
-    /// The part of the heap for the recent events of all tenants.
+    /// The heap size divided by this number is the budget for the recent watch events of all
+    /// tenants.
     private static final int RECENT_EVENTS_DIVISOR = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(TenantPools.class);

@@ -1,4 +1,6 @@
-/// The composition root: one node out of its parts, with the order of starting and stopping in one place.
+/// The composition root of a Lattice node. This package builds a node from its components (Raft
+/// groups, stores, gRPC services and telemetry), and defines their start and stop order in one
+/// place.
 @NullMarked
 package io.lattice.server.node;
 
