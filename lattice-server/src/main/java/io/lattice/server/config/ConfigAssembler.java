@@ -34,16 +34,17 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the settings of all sources into the records: fills in defaults, derives what follows from
-/// other keys, and collects the problems of single keys, of keys together, and of the files they name.
-/// A key that is broken takes its default meanwhile, and rules that involve it are left out, so that
-/// one mistake is one problem.
+/// Builds a [LatticeConfig] from the raw settings of all sources. It fills in defaults, derives
+/// values from other keys, and collects the problems with single keys, with combinations of keys,
+/// and with the files that keys name. An invalid key temporarily takes its default, and the rules
+/// that involve it are skipped, so that one mistake is reported only once.
 final class ConfigAssembler {
     private static final int DEFAULT_RAFT_PORT = 2380;
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
     private static final String FALLBACK_NODE_ID = "localhost";
 
-    /// By default. More threads than this wait for the disk.
+    /// The upper bound of the default number of store threads. More threads would only wait for the
+    /// disk.
     private static final int STORE_THREADS_MAX = 16;
 
     private final Settings settings;
@@ -105,7 +106,8 @@ final class ConfigAssembler {
                 settings.getOrDefault(ConfigKeys.CONTROL_PLANE_CACHE_GRACE));
     }
 
-    /// What the manifest says can't be said here as well.
+    /// Reports the keys that must not be configured because the control plane's manifest defines
+    /// them.
     private void manifestsPart() {
         if (settings.has(ConfigKeys.CLUSTER_RAFT_ADDRESS)) {
             settings.report(
@@ -149,14 +151,15 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.GRPC_ALLOWED_HOSTS)));
     }
 
-    /// @param placed whether the manifest places the nodes
+    /// Builds the `cluster` section.
+    ///
+    /// @param placed whether a control plane's manifest assigns the nodes to groups
     private Cluster cluster(GrpcListener grpc, boolean placed) {
         @Nullable List<Peer> givenPeers = settings.get(ConfigKeys.CLUSTER_PEERS);
         boolean alone = !placed && (givenPeers == null || givenPeers.isEmpty());
         @Nullable String givenId = settings.get(ConfigKeys.CLUSTER_NODE_ID);
         String nodeId = givenId != null ? givenId : hostName();
-        // A node without peers has nobody to talk to: its Raft port stays on the loopback
-        // interface.
+        // A node without peers needs no remote access, so its Raft port binds to loopback.
         HostPort raftBind =
                 orElse(
                         settings.get(ConfigKeys.CLUSTER_RAFT_BIND),
@@ -200,7 +203,7 @@ final class ConfigAssembler {
     private static URI clientUrl(GrpcListener grpc, HostPort raftAddress) {
         HostPort address = grpc.bind();
         if (address.isWildcard()) {
-            // Nobody dials the Raft port of a node without peers, but clients come from anywhere.
+            // A single node's Raft address is on loopback, but its clients may be remote.
             Optional<String> reachable =
                     raftAddress.isLoopback()
                             ? ReachableHost.find(certificate(grpc.tls()))
@@ -218,7 +221,9 @@ final class ConfigAssembler {
         }
     }
 
-    /// @param majority what quorum_size is if it isn't given
+    /// Builds the `durability` and `paths` sections.
+    ///
+    /// @param majority the default of `quorum_size`
     private Storage storage(int majority) {
         Durability durability =
                 new Durability(
@@ -287,7 +292,7 @@ final class ConfigAssembler {
         return Math.clamp(Runtime.getRuntime().availableProcessors(), 2, STORE_THREADS_MAX);
     }
 
-    /// Null unless tokens are signed.
+    /// Returns the JWT signing keys, or null unless tokens are signed.
     private @Nullable TokenKeys tokenKeys() {
         if (settings.getOrDefault(ConfigKeys.AUTH_TOKEN) != TokenKind.JWT) {
             return null;
@@ -309,11 +314,11 @@ final class ConfigAssembler {
         }
     }
 
-    /// This machine's name, if it can be a node id.
+    /// Returns this machine's host name. Reports a problem if the name cannot be used as a node id.
     private String hostName() {
         String name;
         try {
-            // The name that the kernel was given; asking the resolver could answer an alias.
+            // Reads the kernel's host name, because the resolver could return an alias.
             name = Files.readString(HOST_NAME).strip();
         } catch (IOException e) {
             settings.report(

@@ -3,34 +3,34 @@ package io.lattice.server.config;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// The configuration can't be used. Carries every problem that was found, in the order of the places
-/// where they were found, so that one run is enough to mend them all.
+/// Thrown when the configuration is invalid. It carries every problem that was found, ordered by
+/// source location, so that the operator can fix them all after one run.
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final transient List<Problem> problems;
 
-    /// Joins the problems, one a line, into the message.
+    /// Creates an exception whose message lists one problem per line.
     ///
-    /// @param problems at least one
+    /// @param problems the problems; at least one
     public ConfigException(List<Problem> problems) {
         super(problems.stream().map(Problem::toString).collect(Collectors.joining("\n")));
         this.problems = List.copyOf(problems);
     }
 
-    /// All problems; never empty.
+    /// Returns all problems. The list is never empty.
     public List<Problem> problems() {
         return problems;
     }
 
-    /// One problem.
+    /// One problem in the configuration.
     ///
-    /// @param place `file:line`, `environment LATTICE_…` or `command line`
-    /// @param key the dotted key, or what else is wrong there, such as `syntax`
-    /// @param found what stands there
-    /// @param allowed what may stand there
+    /// @param place the source location: `file:line`, `environment LATTICE_…` or `command line`
+    /// @param key the dotted key, or another subject of the problem, such as `syntax`
+    /// @param found a description of the offending value
+    /// @param allowed a description of the valid values
     public record Problem(String place, String key, String found, String allowed) {
-        /// The line that operators see: `place: key: found X; allowed Y`.
+        /// Returns the line that operators see: `place: key: found X; allowed Y`.
         @Override
         public String toString() {
             return place + ": " + key + ": found " + found + "; allowed " + allowed;

@@ -22,7 +22,7 @@ record ConfigKey<T>(String name, ValueType<T> type, @Nullable T defaultValue, bo
         return new ConfigKey<>(name, type, null, false);
     }
 
-    /// The section's name: all but the last part.
+    /// Returns the name of the key's section, which is the dotted name without its last part.
     String section() {
         return name.substring(0, name.lastIndexOf('.'));
     }

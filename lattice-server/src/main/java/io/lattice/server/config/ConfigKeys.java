@@ -20,8 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Every key of the configuration with its type, range and default: the one table that the loader,
-/// the records and the test of `config/lattice.toml` share.
+/// Defines every configuration key with its type, range and default. The loader, the configuration
+/// records and the test of `config/lattice.toml` all share this table.
 final class ConfigKeys {
     private static final long KIB = 1024;
     private static final long MIB = 1024 * KIB;
@@ -38,7 +38,8 @@ final class ConfigKeys {
                     Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}"),
                     "1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit");
 
-    /// As long as a host's full name, and as some have named their members of etcd.
+    /// A node id may be as long as a fully qualified host name, which some etcd deployments use as
+    /// the member name.
     static final ValueType<String> NODE_ID =
             ValueType.text(
                     Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,254}"),

@@ -31,13 +31,14 @@ import org.tomlj.TomlParseResult;
 import org.tomlj.TomlPosition;
 import org.tomlj.TomlTable;
 
-/// Makes a [LatticeConfig] out of a TOML file, the environment and the command line; a later one
-/// beats an earlier one. Reports everything that is wrong at once. Reads the configuration and the TLS
-/// files; writes nothing and doesn't look into the data directories.
+/// Loads a [LatticeConfig] from a TOML file, environment variables and command-line overrides, in
+/// increasing order of precedence. It reports all problems at once. It reads the configuration file
+/// and the TLS files, writes nothing, and does not inspect the contents of the data directories.
 public final class ConfigLoader {
     private static final String ENVIRONMENT_PREFIX = "LATTICE_";
 
-    /// What Kubernetes puts into every container for each Service of the namespace, here for one whose name begins like ours.
+    /// Matches the variables that Kubernetes injects into every container for a Service whose name
+    /// starts with `lattice`.
     private static final Pattern OF_A_SERVICE =
             Pattern.compile(
                     "LATTICE_\\w+_(SERVICE_HOST=.*|SERVICE_PORT(_\\w+)?=\\d+"
@@ -63,7 +64,8 @@ public final class ConfigLoader {
 
     private ConfigLoader() {}
 
-    /// Whether a key may have a value, which is written as in the environment.
+    /// Returns whether a value is valid for a key. The value is written as in an environment
+    /// variable.
     public static boolean allows(String key, String value) {
         ValueType<?> type = Objects.requireNonNull(KEYS.get(key), key).type();
         return type.parser().apply(type.fromText().apply(value)) != null;
@@ -71,11 +73,11 @@ public final class ConfigLoader {
 
     /// Loads a configuration file.
     ///
-    /// @param environment variables; `LATTICE_<SECTION>_<KEY>` sets a key, with arrays as TOML or as
-    ///     elements with commas between them; variables of other names, and those that Kubernetes makes
-    ///     for Services, are ignored
+    /// @param environment the environment variables. `LATTICE_<SECTION>_<KEY>` sets a key, and an
+    ///     array is written as TOML or as a comma-separated list. Variables with other names, and
+    ///     those that Kubernetes injects for Services, are ignored
     /// @param overrides values from the command line by dotted key, written as in the environment
-    /// @throws ConfigException with all problems
+    /// @throws ConfigException if the configuration is invalid; it lists all problems
     public static LatticeConfig load(
             Path file, Map<String, String> environment, Map<String, String> overrides)
             throws ConfigException {
@@ -98,11 +100,11 @@ public final class ConfigLoader {
         return load(toml, file.toString(), directory, environment, overrides);
     }
 
-    /// Loads a configuration from a text.
+    /// Loads a configuration from TOML text.
     ///
-    /// @param name what messages call the text
-    /// @param directory what relative paths in the text are relative to
-    /// @throws ConfigException with all problems
+    /// @param name the name of the text in error messages
+    /// @param directory the base directory of relative paths in the text
+    /// @throws ConfigException if the configuration is invalid; it lists all problems
     public static LatticeConfig load(
             String toml,
             String name,
@@ -129,8 +131,8 @@ public final class ConfigLoader {
         return new ConfigAssembler(settings).assemble();
     }
 
-    /// What a valid configuration asks for that this version accepts without acting on it, one
-    /// sentence each; for the log and for `config check`.
+    /// Returns warnings about a valid configuration, one sentence each, such as settings that are
+    /// ignored or risky. They are shown in the log and by `config check`.
     public static List<String> notices(LatticeConfig config) {
         return Stream.of(
                         notice(
@@ -178,7 +180,7 @@ public final class ConfigLoader {
                     && caller.peers().hosts().isEmpty()
                     && !TlsMaterial.load(caller).isForServers();
         } catch (IOException e) {
-            // The start fails by it.
+            // Startup fails on the same error and reports it.
             return false;
         }
     }

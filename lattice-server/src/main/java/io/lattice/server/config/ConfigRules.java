@@ -26,12 +26,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What must hold between keys, and what this version can't do yet. Pure: looks at values only, never
-/// at the file system. The range of a single key is its [ConfigKey]'s business.
+/// Validates the constraints between configuration keys, and rejects combinations that this version
+/// does not support. It checks only values and never accesses the file system. The range of a
+/// single key is checked by its [ConfigKey].
 final class ConfigRules {
-    /// A broken rule.
+    /// A violated constraint between configuration keys.
     ///
-    /// @param keys the keys that contradict each other, the one to report first
+    /// @param keys the keys that contradict each other; the problem is reported for the first one
     record Violation(List<ConfigKey<?>> keys, String found, String allowed) {
         @Override
         public String toString() {
@@ -43,7 +44,7 @@ final class ConfigRules {
 
     private ConfigRules() {}
 
-    /// All violations; empty if the sections go together.
+    /// Returns all violations, or an empty list if the sections are consistent.
     static List<Violation> check(
             ControlPlane controlPlane,
             Cluster cluster,
@@ -227,7 +228,8 @@ final class ConfigRules {
         }
     }
 
-    /// Keys that go by client certificates would lock everybody out, or nobody, without them.
+    /// Rejects certificate-based access rules on a port without client certificates, where they
+    /// would lock out either all clients or none.
     private void certifiedAccess(GrpcListener grpc, Tenants tenants, LatticeConfig.Admin admin) {
         if (!grpc.insecure()
                 && grpc.clientCertificates() != LatticeConfig.ClientCertificates.NONE) {

@@ -10,16 +10,17 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Section `listeners.grpc`: the client port.
+/// The configuration section `listeners.grpc`, which describes the client port.
 ///
-/// @param moreBinds where it listens besides
-/// @param plainBinds where it listens in plain text, beside TLS
-/// @param tls the node's certificate and the CA of its clients; null: plain text
+/// @param moreBinds additional addresses to listen on
+/// @param plainBinds addresses to listen on in plain text, in addition to the TLS addresses
+/// @param tls the node's certificate and the CA of its clients; null for plain text
 ///     (`insecure = true`)
-/// @param cipherSuites those of TLS 1.2 that are spoken; empty: all that are sound
-/// @param maxConnections connections beyond this number are closed at once
+/// @param cipherSuites the enabled TLS 1.2 cipher suites; empty enables all that are considered
+///     secure
+/// @param maxConnections connections beyond this number are closed immediately
 /// @param idleTimeout a connection without a call is closed after this time
-/// @param browsers what pages may do
+/// @param browsers the CORS origins and host names allowed for requests from browsers
 public record GrpcListener(
         HostPort bind,
         List<HostPort> moreBinds,
@@ -42,27 +43,27 @@ public record GrpcListener(
         ConfigKeys.GRPC_IDLE_TIMEOUT.require(idleTimeout);
     }
 
-    /// Where it listens with TLS, or, if it has none, at all.
+    /// Returns the TLS listen addresses, or all listen addresses if the port has no TLS.
     public List<HostPort> binds() {
         return Stream.concat(Stream.of(bind), moreBinds.stream()).toList();
     }
 
-    /// All addresses that it listens on.
+    /// Returns all listen addresses, with and without TLS.
     public List<HostPort> allBinds() {
         return Stream.concat(binds().stream(), plainBinds.stream()).toList();
     }
 
-    /// Whether the port speaks nothing but plain text.
+    /// Returns whether the port accepts only plain text.
     public boolean insecure() {
         return tls == null;
     }
 
-    /// Whether clients can reach it by a URL of that kind.
+    /// Returns whether the port accepts the scheme (`http` or `https`) of the URL.
     boolean speaks(URI url) {
         return "https".equals(url.getScheme()) ? !insecure() : insecure() || !plainBinds.isEmpty();
     }
 
-    /// Whether it can be reached from other machines without TLS.
+    /// Returns whether other machines can reach the port without TLS.
     boolean isOpenWithoutTls() {
         return !(insecure() ? binds() : plainBinds).stream().allMatch(HostPort::isLoopback);
     }

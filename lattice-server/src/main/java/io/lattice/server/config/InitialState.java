@@ -1,9 +1,10 @@
 package io.lattice.server.config;
 
-/// What a node that has no data yet is to do.
+/// Determines whether a node without data bootstraps a cluster or joins one, like etcd's
+/// `--initial-cluster-state`.
 public enum InitialState {
-    /// Found a cluster with its peers, unless there is one.
+    /// Bootstrap a cluster with the configured peers, unless they already form one.
     NEW,
-    /// Join the cluster that its peers have.
+    /// Join the cluster that the configured peers already form.
     EXISTING
 }

@@ -14,14 +14,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The complete configuration of one node, every default filled in. Immutable; an instance always
-/// satisfies the range of each key ([ConfigKeys]) and the rules between keys ([ConfigRules]).
+/// The complete configuration of one node, with every default filled in. It is immutable, and
+/// always satisfies the range of each key ([ConfigKeys]) and the rules between keys
+/// ([ConfigRules]).
 ///
-/// There is one nested record for each section of `config/lattice.toml`. Sections that belong
-/// together are grouped: [Storage] holds `durability` and `paths`, [Tuning] holds `raft`, `batching`,
-/// `limits`, `admin` and `auth`; the accessors of the single sections are here as well.
+/// Each section of `config/lattice.toml` has its own record. Related sections are grouped:
+/// [Storage] holds `durability` and `paths`, and [Tuning] holds `raft`, `batching`, `limits`,
+/// `admin` and `auth`. This record also has a direct accessor for each grouped section.
 ///
-/// The constructor throws [IllegalArgumentException], naming all rules that the sections break.
+/// The constructor throws an [IllegalArgumentException] that names all violated rules.
 public record LatticeConfig(
         ControlPlane controlPlane,
         Cluster cluster,
@@ -30,14 +31,15 @@ public record LatticeConfig(
         Tenants tenants,
         Telemetry telemetry,
         Tuning tuning) {
-    /// Least `raft.snapshot_threshold_entries`.
+    /// The minimum value of `raft.snapshot_threshold_entries`.
     public static final int SNAPSHOT_ENTRIES_MIN = 100;
 
-    /// Most `limits.request_bytes`. Ratis ships at most 4 MiB at once, and an entry above that leaks a permit of its leader; 3 MiB leave
-    /// room for the envelope of a batch.
+    /// The maximum value of `limits.request_bytes`. Ratis sends at most 4 MiB at once, and a larger
+    /// entry leaks a permit on the leader. A limit of 3 MiB leaves space for the envelope of a
+    /// batch.
     public static final int REQUEST_BYTES_MAX = 3 << 20;
 
-    /// Most `limits.txn_ops`.
+    /// The maximum value of `limits.txn_ops`.
     public static final int TXN_OPS_MAX = 100_000;
 
     public LatticeConfig {
@@ -63,7 +65,7 @@ public record LatticeConfig(
         return with(cluster.name(), nodeId, peers);
     }
 
-    /// The same for a node of a cluster with another name.
+    /// Returns the same configuration with another cluster name.
     public LatticeConfig withClusterName(String name) {
         return with(name, cluster.nodeId(), cluster.peers());
     }
@@ -87,55 +89,57 @@ public record LatticeConfig(
         return new LatticeConfig(controlPlane, renamed, grpc, storage, tenants, telemetry, tuning);
     }
 
-    /// Section `durability`.
+    /// Returns the `durability` section.
     public Durability durability() {
         return storage.durability();
     }
 
-    /// Section `paths`.
+    /// Returns the `paths` section.
     public Paths paths() {
         return storage.paths();
     }
 
-    /// Section `raft`.
+    /// Returns the `raft` section.
     public Raft raft() {
         return tuning.raft();
     }
 
-    /// Section `batching`.
+    /// Returns the `batching` section.
     public Batching batching() {
         return tuning.batching();
     }
 
-    /// Section `limits`.
+    /// Returns the `limits` section.
     public Limits limits() {
         return tuning.limits();
     }
 
-    /// Section `admin`.
+    /// Returns the `admin` section.
     public Admin admin() {
         return tuning.admin();
     }
 
-    /// Section `auth`.
+    /// Returns the `auth` section.
     public Auth auth() {
         return tuning.auth();
     }
 
-    /// Where manifests (tenants, routing, policies) come from.
+    /// The source of the manifest, which describes the cluster's tenants, routing and policies.
     public enum ControlPlaneMode {
-        /// One built-in manifest, made from this configuration.
+        /// The node derives one built-in manifest from this configuration.
         STANDALONE,
-        /// Manifests read from the endpoints of the control plane.
+        /// The node reads manifests from the endpoints of the control plane.
         CLUSTOR
     }
 
-    /// Section `control_plane`.
+    /// The configuration section `control_plane`, which says where the node gets its manifest (the
+    /// description of tenants and Raft groups) and how long it may cache it.
     ///
-    /// @param endpoints etcd v3 endpoints of the control plane; unused in standalone mode, else never empty
-    /// @param tls for the connections to the endpoints; null: plain text
-    /// @param cacheTtl age up to which a manifest counts as fresh
-    /// @param cacheGrace what a manifest may be older than the TTL before it counts as stale
+    /// @param endpoints the etcd v3 endpoints of the control plane; unused in standalone mode,
+    ///     otherwise never empty
+    /// @param tls the TLS files for connections to the endpoints; null for plain text
+    /// @param cacheTtl the age up to which a manifest counts as fresh
+    /// @param cacheGrace how far a manifest's age may exceed the TTL before it counts as stale
     public record ControlPlane(
             ControlPlaneMode mode,
             List<URI> endpoints,
@@ -166,28 +170,32 @@ public record LatticeConfig(
             this(nodeId, raftAddress, "");
         }
 
-        /// The form of `cluster.peers`: `n1=host:2380` or `n1=https://host:2380`.
+        /// Returns the peer as written in `cluster.peers`: `n1=host:2380` or
+        /// `n1=https://host:2380`.
         @Override
         public String toString() {
             return nodeId + "=" + (scheme.isEmpty() ? "" : scheme + "://") + raftAddress;
         }
     }
 
-    /// Section `cluster`: this node and its peers.
+    /// The configuration section `cluster`, which describes this node and its peers.
     ///
-    /// @param name the cluster's name; nodes of clusters with different names never talk to each other
+    /// @param name the cluster's name; nodes of clusters with different names never talk to each
+    ///     other
     /// @param nodeId this node's id, unique and unchanging within the cluster
     /// @param givenMemberName `cluster.member_name`; null if it is not configured
-    /// @param raftBind where the Raft port listens
-    /// @param moreRaftBinds where it listens besides
-    /// @param raftAddress where the peers reach the Raft port; equal to this node's entry in `peers`. With a control plane a
-    ///     guess, since the manifest says it
-    /// @param peers all voters, this node included; with a control plane empty, else never
-    /// @param initialState what the node does when it has no data; with a control plane it is of no effect
+    /// @param raftBind the address that the Raft port listens on
+    /// @param moreRaftBinds additional addresses that the Raft port listens on
+    /// @param raftAddress the address at which peers reach the Raft port; equal to this node's
+    ///     entry in `peers`. With a control plane it is only a guess, because the manifest defines
+    ///     it
+    /// @param peers all voters, including this node; empty if and only if there is a control plane
+    /// @param initialState what the node does when it has no data; ignored with a control plane
     /// @param clientUrls the client URLs that MemberList shows for this node; never empty
-    /// @param nodeIdGiven whether the node id was configured; else it is the host name
-    /// @param tls for the Raft port unless that is plain text, and for dialling; null: there are no files
-    /// @param callerTls for connections to the other nodes; null: as the port's
+    /// @param nodeIdGiven whether the node id was configured; otherwise it is the host name
+    /// @param tls the TLS files for dialling peers, and for the Raft port unless that is plain
+    ///     text; null if there are none
+    /// @param callerTls separate TLS files for dialling peers; null to use those of the Raft port
     /// @param plainPort whether the Raft port listens without TLS
     public record Cluster(
             String name,
@@ -227,12 +235,12 @@ public record LatticeConfig(
             return peers.stream().anyMatch(peer -> !peer.scheme().isEmpty());
         }
 
-        /// All addresses that the Raft port listens on.
+        /// Returns all addresses that the Raft port listens on.
         public List<HostPort> raftBinds() {
             return Stream.concat(Stream.of(raftBind), moreRaftBinds.stream()).toList();
         }
 
-        /// The smallest number of voters that is more than half of them.
+        /// Returns the quorum size, the smallest number of voters that is more than half of them.
         public int majority() {
             return peers.size() / 2 + 1;
         }
@@ -241,31 +249,32 @@ public record LatticeConfig(
     /// Whether clients of a port with TLS need a certificate.
     public enum ClientCertificates {
         REQUIRED,
-        /// One without is served as one that no tenant lists.
+        /// A client without a certificate is treated like a client that no tenant lists.
         OPTIONAL,
-        /// Nobody is asked for one, and there is no CA for them.
+        /// Clients are not asked for a certificate, and no client CA is configured.
         NONE
     }
 
-    /// When a write is acknowledged.
+    /// The condition under which a write is acknowledged.
     public enum DurabilityMode {
-        /// When all voters have it on disk.
+        /// Acknowledge when all voters have the write on disk.
         SYNC,
-        /// When a majority of the voters have it on disk.
+        /// Acknowledge when a majority of the voters have the write on disk.
         QUORUM,
-        /// When a majority of the voters have it in memory.
+        /// Acknowledge when a majority of the voters have the write in memory.
         ASYNC
     }
 
-    /// When the Raft log is synced to disk.
+    /// The policy for when the Raft log is fsynced.
     public enum FsyncPolicy {
-        /// Before an entry counts as stored.
+        /// Fsync before an entry counts as stored.
         ALWAYS
     }
 
-    /// Section `durability`.
+    /// The configuration section `durability`, which determines when a write is acknowledged.
     ///
-    /// @param quorumSize the majority of the voters; 0: whatever that is, by the manifest
+    /// @param quorumSize the majority of the voters; 0 if it follows from the control plane's
+    ///     manifest
     public record Durability(DurabilityMode mode, int quorumSize, FsyncPolicy fsyncPolicy) {
         public Durability {
             ConfigKeys.DURABILITY_MODE.require(mode);
@@ -276,10 +285,11 @@ public record LatticeConfig(
         }
     }
 
-    /// Section `paths`. Both are absolute and normalized; neither contains the other.
+    /// The configuration section `paths`, which names the node's directories. Both paths are
+    /// absolute and normalized, and neither contains the other.
     ///
-    /// @param dataDir RocksDB and its snapshots
-    /// @param walDir the Raft log
+    /// @param dataDir the directory of RocksDB and its snapshots
+    /// @param walDir the directory of the Raft log
     public record Paths(Path dataDir, Path walDir) {
         public Paths {
             ConfigKeys.PATHS_DATA_DIR.require(dataDir);
@@ -287,7 +297,7 @@ public record LatticeConfig(
         }
     }
 
-    /// Sections `durability` and `paths`.
+    /// Groups the configuration sections `durability` and `paths`.
     public record Storage(Durability durability, Paths paths) {
         public Storage {
             Objects.requireNonNull(durability, "durability");
@@ -295,15 +305,16 @@ public record LatticeConfig(
         }
     }
 
-    /// Section `tenants`: what holds for a tenant that its manifest says nothing else about.
+    /// The configuration section `tenants`. It holds the configured tenants, and the defaults for
+    /// settings that a tenant does not define itself.
     ///
     /// @param defaultTenantOpen whether clients that no tenant lists may use the default tenant
-    /// @param qpsLimit requests per second; null: unlimited
-    /// @param bytesLimit bytes per second; null: unlimited
-    /// @param leaseTtlDefault TTL of a lease that is asked for with TTL 0
-    /// @param leaseTtlMax longer TTLs are cut to this
+    /// @param qpsLimit the limit on requests per second; null for unlimited
+    /// @param bytesLimit the limit on bytes per second; null for unlimited
+    /// @param leaseTtlDefault the TTL of a lease that is requested with TTL 0
+    /// @param leaseTtlMax the maximum lease TTL; longer TTLs are reduced to it
     /// @param watchIdleTimeout a watch stream without watchers is closed after this time
-    /// @param tenants all tenants by name, the default one among them, each with what holds for it
+    /// @param tenants the effective settings of all tenants by name, including the default tenant
     public record Tenants(
             String defaultTenant,
             boolean defaultTenantOpen,
@@ -333,7 +344,7 @@ public record LatticeConfig(
         }
     }
 
-    /// Least severe message that is logged.
+    /// The lowest severity of messages that are logged.
     public enum LogLevel {
         ERROR,
         WARN,
@@ -342,12 +353,12 @@ public record LatticeConfig(
         TRACE
     }
 
-    /// Where who did what is written down.
+    /// The settings of the audit log, which records which client made which call.
     ///
-    /// @param path of the file that is written to; older ones stand beside it
-    /// @param reads whether calls that change nothing are written down too
-    /// @param bytesMax size of one file
-    /// @param filesMax older files that are kept
+    /// @param path the current log file; rotated files are kept in the same directory
+    /// @param reads whether read-only calls are logged too
+    /// @param bytesMax the maximum size of one file
+    /// @param filesMax the number of rotated files to keep
     public record AuditLog(Path path, boolean reads, long bytesMax, int filesMax) {
         public AuditLog {
             ConfigKeys.TELEMETRY_AUDIT_LOG.require(path);
@@ -356,15 +367,16 @@ public record LatticeConfig(
         }
     }
 
-    /// Section `telemetry`.
+    /// The configuration section `telemetry`, which covers metrics and logging.
     ///
     /// @param enabled whether metrics are served
-    /// @param metricsBind where they are served besides the client port; null: nowhere
-    /// @param metricsUrls where they are served as well; `https` with the files of the client port
-    /// @param jsonLogs one JSON object a line instead of plain text
-    /// @param logOutputs where the log goes
-    /// @param slowRequest calls that take at least this long are logged; zero: none
-    /// @param auditLog null: there is none
+    /// @param metricsBind the address that serves metrics in addition to the client port; null for
+    ///     none
+    /// @param metricsUrls further URLs that serve metrics; `https` uses the client port's TLS files
+    /// @param jsonLogs whether to log one JSON object per line instead of plain text
+    /// @param logOutputs the destinations of the log
+    /// @param slowRequest calls that take at least this long are logged; zero disables this
+    /// @param auditLog the audit log settings; null if there is no audit log
     public record Telemetry(
             boolean enabled,
             @Nullable HostPort metricsBind,
@@ -384,16 +396,19 @@ public record LatticeConfig(
         }
     }
 
-    /// Section `raft`.
+    /// The configuration section `raft`, which tunes elections, snapshots, the log and corruption
+    /// checks.
     ///
-    /// @param electionTimeoutMin a follower waits at least this long for its leader
-    /// @param electionTimeoutMax and at most this long, drawn at random between the two
-    /// @param snapshotThresholdEntries log entries between two snapshots
-    /// @param logRetainedEntries log entries kept behind the last snapshot, so that a short absence
-    ///     needs no snapshot
-    /// @param segmentSizeBytes size of one file of the log
-    /// @param corruptionCheckInterval pause between two comparisons of all that the members store; 0: there are none
-    /// @param corruptionCheckAtStart whether a node compares its data before it serves
+    /// @param electionTimeoutMin the lower bound of the randomized election timeout
+    /// @param electionTimeoutMax the upper bound of the randomized election timeout
+    /// @param snapshotThresholdEntries the number of log entries between two snapshots
+    /// @param logRetainedEntries the number of log entries kept before the last snapshot, so that a
+    ///     briefly absent follower can catch up without a snapshot
+    /// @param segmentSizeBytes the size of one log segment file
+    /// @param corruptionCheckInterval the pause between two comparisons of all the members' data; 0
+    ///     disables them
+    /// @param corruptionCheckAtStart whether a node compares its data with its peers before it
+    ///     serves
     public record Raft(
             Duration electionTimeoutMin,
             Duration electionTimeoutMax,
@@ -412,12 +427,15 @@ public record LatticeConfig(
         }
     }
 
-    /// Section `batching`: how concurrent writes become one log entry.
+    /// The configuration section `batching`, which controls how concurrent writes are combined into
+    /// one Raft log entry.
     ///
-    /// @param maxBatchBytes encoded size of one batch; a single larger command goes alone
-    /// @param maxBatchCommands commands in one batch
-    /// @param maxWait how long a batch may wait for more when writes come in a steady stream; 0 for not at all
-    /// @param queueCapacity commands that may wait; further ones are refused as "too many requests"
+    /// @param maxBatchBytes the maximum encoded size of a batch; a larger command is sent alone
+    /// @param maxBatchCommands the maximum number of commands in a batch
+    /// @param maxWait how long a batch may wait for more commands when writes arrive steadily; 0
+    ///     disables waiting
+    /// @param queueCapacity the maximum number of queued commands; further ones are rejected with
+    ///     "too many requests"
     public record Batching(
             int maxBatchBytes, int maxBatchCommands, Duration maxWait, int queueCapacity) {
         public Batching {
@@ -428,18 +446,21 @@ public record LatticeConfig(
         }
     }
 
-    /// Section `limits`.
+    /// The configuration section `limits`, which bounds request sizes and the node's resource use.
     ///
-    /// @param requestBytes encoded size of one replicated request
-    /// @param txnOps operations in one transaction
-    /// @param txnWork the work that one write may take to apply; 0: by the tenants of its group
-    /// @param txnWorkPerSecond the work that a tenant's expensive writes may take; 0: unlimited
-    /// @param requestTimeout how long a request without its own deadline may take
-    /// @param backendQuotaBytes size of the store that Status reports as its quota; 0: unlimited
-    /// @param watchProgressInterval how often a watcher that wants to is told that nothing happened
-    /// @param groupsMax Raft groups that this node opens
-    /// @param storeThreads RocksDB's threads for flushes and compactions, for all groups together
-    /// @param capacity what clients may make the node keep
+    /// @param requestBytes the maximum encoded size of one replicated request
+    /// @param txnOps the maximum number of operations in one transaction
+    /// @param txnWork the maximum work that applying one write may take; with 0, the limit depends
+    ///     on whether several tenants share the Raft group
+    /// @param txnWorkPerSecond the work per second allowed for a tenant's expensive writes; 0 for
+    ///     unlimited
+    /// @param requestTimeout the timeout of a request that has no deadline of its own
+    /// @param backendQuotaBytes the store size that Status reports as the quota; 0 for unlimited
+    /// @param watchProgressInterval the interval of progress notifications to idle watchers that
+    ///     requested them
+    /// @param groupsMax the maximum number of Raft groups that this node opens
+    /// @param storeThreads the number of RocksDB flush and compaction threads, shared by all groups
+    /// @param capacity the limits on resources that clients can make the node hold
     public record Limits(
             int requestBytes,
             int txnOps,
@@ -466,13 +487,15 @@ public record LatticeConfig(
         }
     }
 
-    /// Section `admin`.
+    /// The configuration section `admin`, which covers shutdown and cluster administration.
     ///
     /// @param drainTimeout how long a stopping node lets requests in flight finish
-    /// @param shutdownTimeout how long a clean stop may take in all; the process ends after that
-    /// @param strictReconfigCheck whether members are changed only while enough of them have answered for a while
-    /// @param identities the certificates that may do what concerns all tenants; if there are none,
-    ///     the clients of the default tenant may
+    /// @param shutdownTimeout how long a graceful stop may take in total; the process ends after
+    ///     that
+    /// @param strictReconfigCheck whether membership changes require that enough members have been
+    ///     responding for a while
+    /// @param identities the certificate identities allowed to run operations that affect all
+    ///     tenants; if empty, the clients of the default tenant are allowed
     public record Admin(
             Duration drainTimeout,
             Duration shutdownTimeout,
@@ -488,20 +511,21 @@ public record LatticeConfig(
         }
     }
 
-    /// What users get when they log in.
+    /// The kind of token that users receive when they authenticate.
     public enum TokenKind {
-        /// A random text that the nodes keep in memory.
+        /// A random string that the nodes keep in memory.
         SIMPLE,
-        /// A signed one that says who it is, which the nodes don't keep.
+        /// A signed JSON Web Token that names the user. The nodes do not store it.
         JWT
     }
 
-    /// Section `auth`: for tenants that have made users and roles.
+    /// The configuration section `auth`, which applies to tenants that have created users and
+    /// roles.
     ///
-    /// @param tokenTtl how long a token is good; a simple one after its last use
-    /// @param bcryptCost two to the power of it are the rounds that hashing a password takes
-    /// @param certificateUsers whether the common name of a client's certificate is its user
-    /// @param jwt with what tokens are signed; null unless they are
+    /// @param tokenTtl how long a token is valid; for a simple token, counted from its last use
+    /// @param bcryptCost the base-2 logarithm of the number of rounds for hashing a password
+    /// @param certificateUsers whether the common name of a client's certificate is its user name
+    /// @param jwt the keys for signing tokens; null unless tokens are JWTs
     public record Auth(
             TokenKind token,
             Duration tokenTtl,
@@ -515,7 +539,7 @@ public record LatticeConfig(
         }
     }
 
-    /// Sections `raft`, `batching`, `limits`, `admin` and `auth`.
+    /// Groups the configuration sections `raft`, `batching`, `limits`, `admin` and `auth`.
     public record Tuning(Raft raft, Batching batching, Limits limits, Admin admin, Auth auth) {
         public Tuning {
             Objects.requireNonNull(raft, "raft");

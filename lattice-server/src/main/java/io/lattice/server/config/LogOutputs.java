@@ -2,16 +2,16 @@ package io.lattice.server.config;
 
 import java.util.List;
 
-/// Where the log goes.
+/// The destinations of the node's log, and the rotation settings of log files.
 ///
-/// @param targets `stdout`, `stderr`, or the absolute path of a file; at least one
-/// @param fileBytesMax size of one file; the full one is kept under another name
-/// @param filesMax such older files that are kept
+/// @param targets the destinations, each `stdout`, `stderr`, or an absolute file path; at least one
+/// @param fileBytesMax the size at which a log file is rotated
+/// @param filesMax the number of rotated files to keep
 public record LogOutputs(List<String> targets, long fileBytesMax, int filesMax) {
-    /// The process' standard output.
+    /// The target name of the process's standard output.
     public static final String STDOUT = "stdout";
 
-    /// The process' standard error.
+    /// The target name of the process's standard error.
     public static final String STDERR = "stderr";
 
     public LogOutputs {

@@ -2,11 +2,12 @@ package io.lattice.server.config;
 
 import java.util.stream.IntStream;
 
-/// How far a mistyped name is from an existing one.
+/// Computes the edit distance between two names, to suggest the nearest valid name for a mistyped
+/// configuration key.
 final class NameDistance {
     private NameDistance() {}
 
-    /// The Levenshtein distance: how many characters must be inserted, deleted or replaced.
+    /// Returns the Levenshtein distance: how many characters must be inserted, deleted or replaced.
     static int between(String a, String b) {
         int[] previous = IntStream.rangeClosed(0, b.length()).toArray();
         for (int i = 1; i <= a.length(); i++) {

@@ -1,9 +1,9 @@
 package io.lattice.server.config;
 
-/// Whom the Raft port and its connections trust.
+/// Determines which peer certificates are trusted on incoming and outgoing Raft connections.
 enum PeerCertificates {
-    /// Whoever has a certificate of the CA.
+    /// Trust only certificates issued by the configured CA.
     CHECKED,
-    /// Whoever has one.
+    /// Trust any certificate.
     ANY
 }

@@ -12,14 +12,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// By which host clients on other machines reach a port of this one that listens on every interface.
+/// Finds a host name or IP address at which remote clients can reach a local port that listens on
+/// all interfaces. The result is used in the default advertised client URL.
 final class ReachableHost {
     private ReachableHost() {}
 
-    /// An address of this machine, or what the certificate calls it, since clients accept nothing else.
+    /// Returns an address of this machine. With TLS, returns an address or DNS name that the
+    /// certificate lists, because clients accept no other.
     ///
-    /// @param certificate of the port; null for plain text
-    /// @return empty if there is none that clients elsewhere could use
+    /// @param certificate the port's certificate; null for plain text
+    /// @return the host, or empty if there is none that remote clients could use
     static Optional<String> find(@Nullable X509Certificate certificate) {
         try {
             List<InetAddress> own = addresses();
@@ -37,12 +39,13 @@ final class ReachableHost {
                                             !name.startsWith("*") && !name.equals("localhost")))
                     .findFirst();
         } catch (SocketException e) {
-            // The caller names what it has instead, and says so.
+            // The caller falls back to the address that it has, and a notice reports that.
             return Optional.empty();
         }
     }
 
-    /// Those of the first interface first, which is the network's rather than a container's; IPv4 before IPv6.
+    /// Returns this machine's external addresses, IPv4 before IPv6 and then by interface index. The
+    /// first interface is more likely the real network than a container's.
     private static List<InetAddress> addresses() throws SocketException {
         return NetworkInterface.networkInterfaces()
                 .filter(ReachableHost::isUp)
@@ -53,7 +56,7 @@ final class ReachableHost {
                 .toList();
     }
 
-    /// Without the interface, which means nothing elsewhere.
+    /// Formats an address without its interface suffix, which is meaningless on other machines.
     private static String text(InetAddress address) {
         return address.getHostAddress().replaceFirst("%.*", "");
     }

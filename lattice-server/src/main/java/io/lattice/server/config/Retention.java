@@ -7,19 +7,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// How much history automatic compaction keeps, as etcd writes it: a number, which stands for hours or revisions, or a time
-/// such as `1h30m`.
+/// The amount of history that automatic compaction retains, in etcd's notation. It is either a
+/// plain number, which means hours or revisions depending on the mode, or a duration such as
+/// `1h30m`.
 ///
-/// @param number null if it is a time
-/// @param time null if it is a number
+/// @param number the plain number; null if the value is a duration
+/// @param time the duration; null if the value is a plain number
 record Retention(@Nullable Long number, @Nullable Duration time) {
-    /// What `auto_compaction_mode` can say.
+    /// The values of `auto_compaction_mode`: retention by time or by number of revisions.
     enum Mode {
         PERIODIC,
         REVISION
     }
 
-    /// Nothing is compacted.
+    /// Disables automatic compaction.
     static final Retention NONE = new Retention(0L, null);
 
     static final ValueType<Retention> TYPE =
@@ -69,7 +70,8 @@ record Retention(@Nullable Long number, @Nullable Duration time) {
                                 <= 0);
     }
 
-    /// What it means in a mode, or null if it has no meaning there.
+    /// Returns the compaction policy for this value in a mode, or null if it is invalid in that
+    /// mode.
     @Nullable CompactionPolicy in(Mode mode) {
         return switch (mode) {
             case PERIODIC -> periodic();
@@ -90,7 +92,7 @@ record Retention(@Nullable Long number, @Nullable Duration time) {
                 : null;
     }
 
-    /// As in the file.
+    /// Returns the number or duration as text for messages.
     @Override
     public String toString() {
         return number != null ? number.toString() : String.valueOf(time);

@@ -15,14 +15,15 @@ import org.jspecify.annotations.Nullable;
 import org.tomlj.TomlArray;
 import org.tomlj.TomlTable;
 
-/// What the sources say about each key, later sources replacing earlier ones, and the problems found
-/// on the way. Used by the one thread that loads the configuration.
+/// Collects the raw value of each configuration key from the file, the environment and the command
+/// line, together with the problems found. A later source overrides an earlier one. Confined to the
+/// thread that loads the configuration.
 final class Settings {
-    /// Where a value or a problem stands. Problems are listed by `order`, then by `line`.
+    /// The source location of a value or problem. Problems are sorted by `order`, then by `line`.
     ///
     /// @param order 0 for the file, 1 for the environment, 2 for the command line
-    /// @param line in the file, counted from 1; 0 elsewhere
-    /// @param base what a relative path is relative to
+    /// @param line the line in the file, counted from 1; 0 for other sources
+    /// @param base the base directory of relative paths
     record Place(int order, String text, int line, Path base) {
         @Override
         public String toString() {
@@ -41,9 +42,9 @@ final class Settings {
     private final Set<String> broken = new HashSet<>();
     private final Place fallback;
 
-    /// Starts without any value.
+    /// Creates empty settings.
     ///
-    /// @param fallback the place of a section that no source mentions
+    /// @param fallback the location to report for a section that no source mentions
     Settings(Place fallback) {
         this.fallback = fallback;
     }
@@ -56,12 +57,12 @@ final class Settings {
         sections.put(name, place);
     }
 
-    /// Notes that there is a tenant of that name.
+    /// Records that a tenant with this name is configured.
     void tenant(String name) {
         tenants.add(name);
     }
 
-    /// The names of all tenants that have a table, in their order.
+    /// Returns the names of the tenants that have a table, in file order.
     Set<String> tenants() {
         return tenants;
     }
@@ -70,8 +71,8 @@ final class Settings {
         return raw.containsKey(key.name());
     }
 
-    /// The key's value, or else its default; null if it has neither. A value that isn't allowed, or a
-    /// required one that is absent, becomes a problem, and the key counts as broken.
+    /// Returns the key's value, or else its default, or null if it has neither. An invalid value or
+    /// a missing required value is reported as a problem, and marks the key as broken.
     <T> @Nullable T get(ConfigKey<T> key) {
         Raw given = raw.get(key.name());
         if (given == null) {
@@ -88,7 +89,7 @@ final class Settings {
         return value;
     }
 
-    /// As [#get(ConfigKey)], for a key that has a default.
+    /// Returns the same as [#get(ConfigKey)], for a key that has a default.
     <T> T getOrDefault(ConfigKey<T> key) {
         T value = get(key);
         if (value == null) {
@@ -97,7 +98,7 @@ final class Settings {
         return value;
     }
 
-    /// A path, made absolute by the directory of the file that names it.
+    /// Returns a path value, resolved against the base directory of the source that sets it.
     @Nullable Path getPath(ConfigKey<Path> key) {
         Path path = get(key);
         return path == null ? null : place(key).base().resolve(path).normalize();
@@ -117,7 +118,7 @@ final class Settings {
         return broken.contains(key.name());
     }
 
-    /// All problems in the order of their places, each once.
+    /// Returns all problems without duplicates, sorted by location.
     List<Problem> problems() {
         return located.stream()
                 .sorted(
@@ -128,13 +129,13 @@ final class Settings {
                 .toList();
     }
 
-    /// Where the key is given, or else the section that it would stand in.
+    /// Returns the location of the key, or of its section if the key is not set.
     private Place place(ConfigKey<?> key) {
         Raw given = raw.get(key.name());
         return given != null ? given.place() : sections.getOrDefault(key.section(), fallback);
     }
 
-    /// A TOML value as it is shown in messages.
+    /// Formats a TOML value for messages.
     static String render(Object toml) {
         return switch (toml) {
             case String text -> ValueType.quote(text);

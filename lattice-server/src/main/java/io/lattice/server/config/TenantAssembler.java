@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the section `tenants` and the tables in it into records. A tenant whose own keys contradict each other is a problem
-/// of its own, and gets what holds for all meanwhile.
+/// Builds the configuration records of the `tenants` section and its per-tenant tables.
+/// Contradictory keys of one tenant are reported as a problem of that tenant. The tenant then gets
+/// placeholder values so that validation can continue.
 final class TenantAssembler {
-    /// The minimum of an etcd with its default election timeout.
+    /// The minimum lease TTL of etcd with its default election timeout.
     private static final Duration LEASE_TTL_MIN = Duration.ofSeconds(2);
 
     private final Settings settings;
@@ -115,8 +116,8 @@ final class TenantAssembler {
                             + max.toMillis(),
                     "three in ascending order; what the tenant doesn't say is taken from tenants");
         }
-        // Without a culprit it is the section tenants that contradicts itself, which is another
-        // rule's to report.
+        // If the tenant sets none of the keys, the section tenants contradicts itself, and
+        // ConfigRules reports that.
         return new LeaseTtlPolicy(LEASE_TTL_MIN, LEASE_TTL_MIN, LEASE_TTL_MIN);
     }
 

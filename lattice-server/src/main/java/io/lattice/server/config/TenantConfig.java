@@ -6,14 +6,15 @@ import io.lattice.cp.policy.QuotaPolicy;
 import java.util.List;
 import java.util.Objects;
 
-/// One tenant of a cluster without a control plane: the section `tenants.tenant.NAME`, with `tenants` and `limits` where it
-/// says nothing. Immutable.
+/// The settings of one tenant in a cluster without a control plane. They come from the section
+/// `tenants.tenant.NAME`, with defaults from the sections `tenants` and `limits`. Immutable.
 ///
-/// @param identities common names and subject alternative names of certificates that may use it
-/// @param serverNames TLS server names that stand for it
-/// @param quota how much it may use
-/// @param leaseTtl the TTLs of its leases
-/// @param compaction which history is compacted by itself
+/// @param identities the common names and subject alternative names of the client certificates that
+///     may use the tenant
+/// @param serverNames the TLS server names (SNI) that select the tenant
+/// @param quota the tenant's rate and storage limits
+/// @param leaseTtl the minimum, default and maximum TTL of the tenant's leases
+/// @param compaction the tenant's automatic compaction policy
 public record TenantConfig(
         List<String> identities,
         List<String> serverNames,

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The keys of one tenant's table, `[tenants.tenant.NAME]`, with `*` for the name. Only the file has them: environment and
-/// command line set no tenant's keys.
+/// Defines the configuration keys of a tenant's table, `[tenants.tenant.NAME]`, with `*` as the
+/// placeholder for the name. These keys can be set only in the file, not in the environment or on
+/// the command line.
 final class TenantKeys {
     /// The section whose tables are tenants.
     static final String SECTION = Capacity.TENANT_SECTIONS;
@@ -42,7 +43,7 @@ final class TenantKeys {
     static final ConfigKey<Duration> LEASE_TTL_MAX =
             optional("lease_ttl_max_ms", ConfigKeys.TENANTS_LEASE_TTL_MAX.type());
 
-    /// All of them.
+    /// All keys of a tenant's table.
     static final List<ConfigKey<?>> ALL =
             Stream.<ConfigKey<?>>concat(
                             Stream.of(
@@ -62,12 +63,12 @@ final class TenantKeys {
 
     private TenantKeys() {}
 
-    /// The key of a certain tenant.
+    /// Returns the key with the placeholder replaced by the tenant's name.
     static <T> ConfigKey<T> of(String tenant, ConfigKey<T> key) {
         return ConfigKey.optional(key.name().replace(ANY, tenant), key.type());
     }
 
-    /// Stands for a tenant's whole table in messages about it.
+    /// Returns a pseudo-key that represents a tenant's whole table in messages.
     static ConfigKey<String> table(String tenant) {
         return ConfigKey.optional(SECTION + "." + tenant + ".*", ConfigKeys.NAME);
     }

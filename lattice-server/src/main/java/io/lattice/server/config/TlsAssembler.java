@@ -11,7 +11,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Finds out which TLS files each port and connection has, and what is wrong with them.
+/// Determines from the settings which TLS files the client port, the Raft port and outgoing
+/// connections use, and reports the problems with those files.
 final class TlsAssembler {
     private final Settings settings;
 
@@ -19,7 +20,8 @@ final class TlsAssembler {
         this.settings = settings;
     }
 
-    /// The client port's; null: plain text. TLS and `insecure` exclude each other, and one of them is needed.
+    /// Returns the client port's TLS files, or null for plain text. Exactly one of TLS and
+    /// `insecure` must be configured.
     @Nullable TlsFiles listener() {
         boolean insecure = settings.getOrDefault(ConfigKeys.GRPC_INSECURE);
         boolean withoutCa =
@@ -59,7 +61,8 @@ final class TlsAssembler {
                 TlsMaterial::portProblems);
     }
 
-    /// What the node shows the control plane: files for that, or those of the client port if they say whom to trust.
+    /// Returns the TLS files for connections to the control plane. If none are configured, falls
+    /// back to the client port's files, provided that they include a CA.
     @Nullable TlsFiles controlPlane(GrpcListener grpc) {
         TlsFiles own =
                 files(
@@ -76,7 +79,8 @@ final class TlsAssembler {
                         : null;
     }
 
-    /// The files for the Raft port and for dialling other nodes; null if there are none.
+    /// Returns the TLS files for the Raft port and for dialling other nodes, or null if there are
+    /// none.
     ///
     /// @param alone whether there are no other nodes
     /// @param dialsByUrl whether a node with a plain-text port may have files to dial others with
@@ -129,13 +133,14 @@ final class TlsAssembler {
                     "nothing, and no client_ca_path that the nodes could have in common",
                     "tls_chain_path, tls_key_path and tls_ca_path of cluster, or insecure = true");
         }
-        // Nobody has to come in, so only the node itself is trusted.
+        // No peer needs to connect, so the node trusts only its own certificate.
         return new TlsFiles(clients.chain(), clients.key(), clients.chain());
     }
 
-    /// What the node shows the others that it calls; null: the same as on its port.
+    /// Returns the TLS files that the node presents when it dials peers, or null to use those of
+    /// the Raft port.
     ///
-    /// @param port of the Raft port; null for plain text
+    /// @param port the Raft port's TLS files; null for plain text
     @Nullable TlsFiles caller(@Nullable TlsFiles port) {
         boolean any =
                 settings.has(ConfigKeys.CLUSTER_CALLER_CHAIN)
@@ -160,7 +165,8 @@ final class TlsAssembler {
                 : new TlsFiles(own.chain(), own.key(), port.ca(), port.peers());
     }
 
-    /// The client port's files for the Raft port. Whom the clients' list has revoked doesn't come in there either, unless there is another list.
+    /// Adapts the client port's TLS files for the Raft port. The clients' certificate revocation
+    /// list also applies there, unless the Raft port has its own.
     private TlsFiles inherited(TlsFiles clients, PeerRules rules) {
         Path revoked = rules.revoked() == null ? clients.peers().revoked() : rules.revoked();
         TlsFiles files =
@@ -181,10 +187,10 @@ final class TlsAssembler {
         }
     }
 
-    /// What peers' certificates have to be, besides.
+    /// Returns the additional rules for peer certificates: allowed names, hosts and revocations.
     ///
-    /// @param checked whether they are checked at all
-    /// @param namesKey null: there are no rules for common names
+    /// @param checked whether certificates are verified at all
+    /// @param namesKey the key of the allowed common names; null if there is no such rule
     private PeerRules rules(
             boolean checked,
             @Nullable ConfigKey<List<String>> namesKey,
@@ -209,8 +215,10 @@ final class TlsAssembler {
         return names == null ? List.of() : names;
     }
 
-    /// @param caKey null: there is no CA
-    /// @param crlKey of the peers' rules
+    /// Reads and validates one set of TLS files. Returns null if the set is absent or incomplete.
+    ///
+    /// @param caKey the key of the CA file; null if there is no CA
+    /// @param crlKey the key of the revocation list in the peer rules
     private @Nullable TlsFiles files(
             ConfigKey<Path> chainKey,
             ConfigKey<Path> keyKey,

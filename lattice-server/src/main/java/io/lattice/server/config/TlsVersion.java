@@ -1,6 +1,6 @@
 package io.lattice.server.config;
 
-/// Protocol versions that can be asked for as the lowest.
+/// The TLS protocol versions that can be configured as the minimum.
 public enum TlsVersion {
     TLS_1_2("1.2"),
     TLS_1_3("1.3");
@@ -11,12 +11,12 @@ public enum TlsVersion {
         this.text = text;
     }
 
-    /// The name that JSSE and netty use, such as `TLSv1.3`.
+    /// Returns the name that JSSE and Netty use, such as `TLSv1.3`.
     public String protocol() {
         return "TLSv" + text;
     }
 
-    /// The value in the configuration file.
+    /// Returns the value as written in the configuration file.
     @Override
     public String toString() {
         return text;

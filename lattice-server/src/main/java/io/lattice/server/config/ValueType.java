@@ -20,14 +20,15 @@ import org.tomlj.Toml;
 import org.tomlj.TomlArray;
 import org.tomlj.TomlParseResult;
 
-/// What a key's value looks like and which values are allowed. Values from the environment and the
-/// command line are text; they go through `fromText` first, so that one parser serves all sources.
+/// Describes how the value of a configuration key is parsed and which values are valid. Values from
+/// the environment and the command line are strings. They pass through `fromText` first, so that
+/// one parser serves all sources.
 ///
-/// @param allowed the allowed values in words, for messages
-/// @param fromText a text as the TOML value it stands for; a text that stands for none is returned
-///     as it is, and the parser refuses it
-/// @param parser the value of a TOML value; null if it is of another type or not allowed
-/// @param accepts whether a value is allowed; what the parser returns always is
+/// @param allowed a description of the valid values, for messages
+/// @param fromText converts a string to the TOML value that it represents; returns any other string
+///     unchanged, for the parser to reject
+/// @param parser converts a TOML value; returns null if it has the wrong type or is invalid
+/// @param accepts tests whether a value is valid; true for every value that the parser returns
 /// @param <T> the type that the configuration records hold
 record ValueType<T>(
         String allowed,
@@ -77,7 +78,7 @@ record ValueType<T>(
                 Objects::nonNull);
     }
 
-    /// One of an enum's constants, written as its text in lower case.
+    /// Returns the type of an enum whose constants are written in lower case.
     static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
         List<E> constants = List.of(type.getEnumConstants());
         String allowed =
@@ -94,7 +95,7 @@ record ValueType<T>(
                 Objects::nonNull);
     }
 
-    /// How an enum's constant is written in the file.
+    /// Returns an enum constant as written in the file.
     static String spelling(Enum<?> constant) {
         return constant.toString().toLowerCase(Locale.ROOT);
     }
@@ -140,7 +141,7 @@ record ValueType<T>(
                 Objects::nonNull);
     }
 
-    /// An array. As a text it is either a TOML array or the elements with commas between them.
+    /// Returns an array type. Its string form is a TOML array or a comma-separated list.
     static <E> ValueType<List<E>> list(ValueType<E> element) {
         Predicate<List<E>> accepts =
                 list -> list.size() <= MAX_LIST && list.stream().allMatch(element.accepts());
@@ -164,7 +165,7 @@ record ValueType<T>(
                 accepts);
     }
 
-    /// An array that isn't empty.
+    /// Returns an array type that rejects an empty array.
     static <E> ValueType<List<E>> someOf(ValueType<E> element) {
         ValueType<List<E>> any = list(element);
         return new ValueType<>(
@@ -245,7 +246,7 @@ record ValueType<T>(
         }
     }
 
-    /// A text as a TOML string.
+    /// Quotes and escapes text as a TOML string.
     static String quote(String text) {
         return '"' + Toml.tomlEscape(text).toString() + '"';
     }
