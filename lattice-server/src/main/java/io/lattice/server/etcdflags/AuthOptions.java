@@ -3,7 +3,8 @@ package io.lattice.server.etcdflags;
 import java.util.Arrays;
 import java.util.List;
 
-/// Translates the options about users: `--auth-token=jwt,priv-key=FILE,sign-method=RS256,ttl=10m` and its like.
+/// Translates etcd's authentication options, such as
+/// `--auth-token=jwt,priv-key=FILE,sign-method=RS256,ttl=10m`, into Lattice configuration keys.
 final class AuthOptions {
     private static final String TOKEN = "auth-token";
 
@@ -11,7 +12,9 @@ final class AuthOptions {
     private final OptionSettings settings;
     private final List<String> notices;
 
-    /// @param notices is added what the log should say
+    /// Creates a translator that writes to the given settings.
+    ///
+    /// @param notices collects warnings for the log
     AuthOptions(GivenOptions options, OptionSettings settings, List<String> notices) {
         this.options = options;
         this.settings = settings;

@@ -3,16 +3,17 @@ package io.lattice.server.etcdflags;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// The folder that etcd calls the data directory.
+/// Resolves etcd's `--data-dir` option, and refuses a directory that holds the data of a real etcd.
+/// Lattice keeps its store in the subdirectory `data`.
 final class DataFolder {
-    /// What an etcd has in its own.
+    /// The path that identifies the data directory of a real etcd.
     private static final String OF_ETCD = "member/snap";
 
     private DataFolder() {}
 
-    /// Which it is.
+    /// Returns the data directory: `--data-dir`, or by default `NAME.etcd`.
     ///
-    /// @throws OptionException if it is a real etcd's; nothing in it has been touched
+    /// @throws OptionException if it holds the data of a real etcd; nothing in it has been modified
     static Path of(GivenOptions options, Path workingDirectory) throws OptionException {
         String name =
                 options.has("data-dir") ? options.text("data-dir") : options.text("name") + ".etcd";
@@ -33,7 +34,7 @@ final class DataFolder {
         return folder;
     }
 
-    /// Where the store lies in it.
+    /// Returns the directory of Lattice's store within the data directory.
     static Path store(Path folder) {
         return folder.resolve("data");
     }

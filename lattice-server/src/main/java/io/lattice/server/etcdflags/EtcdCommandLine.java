@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// What somebody asked for who runs `etcd`.
+/// The parsed command line of Lattice's `etcd`-compatible program: a request to print help, print
+/// the version, or start a member.
 public sealed interface EtcdCommandLine {
-    /// How the program is used.
+    /// The usage text of the program.
     String USAGE =
             """
             Usage:
@@ -21,18 +22,18 @@ public sealed interface EtcdCommandLine {
             An option NAME is also taken from the variable ETCD_NAME.\
             """;
 
-    /// To know all options.
+    /// A request to print the help text, which lists all options.
     record Help(String text) implements EtcdCommandLine {}
 
-    /// To know the version.
+    /// A request to print the version.
     record Version() implements EtcdCommandLine {}
 
-    /// To run a member.
+    /// A request to start a member.
     ///
-    /// @param folder what etcd calls the data directory
-    /// @param members to keep once there is nothing against the start
-    /// @param forceNewCluster whether to make a new cluster of this member alone first
-    /// @param notices what the log should say about the options
+    /// @param folder etcd's data directory (`--data-dir`)
+    /// @param members the initial members, to be saved once the start has succeeded
+    /// @param forceNewCluster whether to first force a new cluster with only this member
+    /// @param notices warnings about the options, for the log
     record Start(
             LatticeConfig config,
             Path folder,
@@ -41,9 +42,11 @@ public sealed interface EtcdCommandLine {
             List<String> notices)
             implements EtcdCommandLine {}
 
-    /// Reads the command line, and what it or the environment points to.
+    /// Parses the command line together with the environment or the configuration file that it
+    /// names.
     ///
-    /// @throws OptionException if no member can be started like that; nothing has been changed
+    /// @throws OptionException if no member can be started with these options; nothing has been
+    ///     changed
     static EtcdCommandLine read(
             List<String> arguments, Map<String, String> environment, Path workingDirectory)
             throws OptionException {

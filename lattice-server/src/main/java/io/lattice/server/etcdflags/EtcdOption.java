@@ -1,19 +1,20 @@
 package io.lattice.server.etcdflags;
 
-/// One of etcd's options.
+/// The definition of one of etcd's command-line options, and how Lattice treats it.
 ///
-/// @param name without dashes
-/// @param standard its value if it isn't given, in the form in which it is kept
-/// @param effect what it does here
-/// @param meaning that in words, for whoever reads the help or the log
+/// @param name the name without the leading dashes
+/// @param standard the default value, in canonical form
+/// @param effect whether Lattice honours, ignores or rejects the option
+/// @param meaning an explanation of the effect, for the help text and the log
 record EtcdOption(String name, ValueKind kind, String standard, Effect effect, String meaning) {
-    /// What comes of an option.
+    /// The way in which Lattice treats an etcd option.
     enum Effect {
-        /// What it does in etcd.
+        /// The option has the same effect as in etcd.
         SAME,
-        /// Nothing. The log says so if it is given.
+        /// The option is ignored. A warning is logged if it has a non-default value.
         NONE,
-        /// The node doesn't start if it is given: it would do less than was asked for.
+        /// The node refuses to start if the option has a non-default value, because it cannot
+        /// provide the requested behaviour.
         REFUSED
     }
 }

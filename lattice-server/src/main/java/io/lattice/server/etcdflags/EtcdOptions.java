@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/// The table of all of etcd's options.
+/// The table of all of etcd's command-line options, loaded from the resource `options.txt`.
 final class EtcdOptions {
     private static final String TABLE = "options.txt";
     private static final int COLUMNS = 5;
@@ -17,7 +17,7 @@ final class EtcdOptions {
 
     private EtcdOptions() {}
 
-    /// All of them by name, in the order of etcd's help.
+    /// Returns all options by name, in the order of etcd's help text.
     static Map<String, EtcdOption> byName() {
         return BY_NAME;
     }

@@ -3,9 +3,10 @@ package io.lattice.server.etcdflags;
 import java.util.List;
 import java.util.Set;
 
-/// `--feature-gates`: etcd's experiments.
+/// The parsed value of etcd's `--feature-gates` option, which toggles experimental features. All
+/// known gates are accepted, but only `InitialCorruptCheck` has an effect.
 ///
-/// @param checksAtStart whether a node compares its data with that of the others before it serves
+/// @param checksAtStart whether a node compares its data with its peers before it serves
 record FeatureGates(boolean checksAtStart) {
     private static final String CHECKS_AT_START = "InitialCorruptCheck";
 
@@ -23,7 +24,7 @@ record FeatureGates(boolean checksAtStart) {
                     "StopGRPCServiceOnDefrag",
                     "TxnModeWriteWithSharedBuffer");
 
-    /// Reads `NAME=true`, one for each gate.
+    /// Parses a list of `NAME=true` or `NAME=false` entries, one for each gate.
     static FeatureGates parse(List<String> gates) throws OptionException {
         boolean checksAtStart = true;
         for (String gate : gates) {

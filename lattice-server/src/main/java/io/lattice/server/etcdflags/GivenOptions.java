@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// What was asked for, in whichever way, and etcd's defaults for all else.
+/// Holds the etcd option values from the command line, the environment or the configuration file.
+/// Returns etcd's default for an option that was not given.
 final class GivenOptions {
     private final Map<String, String> given = new LinkedHashMap<>();
 
-    /// Takes a value; a later one replaces an earlier one.
+    /// Sets an option's value, replacing any earlier one.
     ///
-    /// @param source what messages call the option, such as `flag -name`
-    /// @throws OptionException if the option can't have that value
+    /// @param source the option's name in messages, such as `flag -name`
+    /// @throws OptionException if the value is invalid for the option
     void give(EtcdOption option, String text, String source) throws OptionException {
-        // No path can have a zero character, and nothing else needs one.
+        // A path cannot contain a NUL character, and no other value needs one.
         String value = text.indexOf('\0') < 0 ? option.kind().kept(text) : null;
         if (value == null) {
             throw OptionException.ofUsage(
@@ -36,17 +37,17 @@ final class GivenOptions {
         };
     }
 
-    /// The names of all options that were given.
+    /// Returns the names of all options that were given.
     Set<String> names() {
         return given.keySet();
     }
 
-    /// Whether it was given, and as something. An empty text is etcd's way to say "not at all".
+    /// Returns whether the option was given a non-empty value. In etcd an empty value means unset.
     boolean has(String name) {
         return !given.getOrDefault(name, "").isEmpty();
     }
 
-    /// Whether it was given and isn't what it would be anyway.
+    /// Returns whether the option was given a value other than its default.
     boolean isUnusual(String name) {
         return has(name) && !text(name).equals(option(name).standard());
     }
@@ -68,7 +69,7 @@ final class GivenOptions {
         return Duration.ofNanos(number(name));
     }
 
-    /// The elements between commas, each once.
+    /// Returns the option's comma-separated elements, without duplicates.
     List<String> list(String name) {
         return Arrays.stream(text(name).split(","))
                 .map(String::strip)

@@ -16,8 +16,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The members that a member began with, and their cluster's token, in files beside its data. etcd asks only a member without data for
-/// them, so the options may be left out later, or say something else.
+/// The initial member list and cluster token of a member, which are saved in files in its data
+/// directory. etcd reads the `--initial-cluster` options only when a member has no data, so later
+/// starts may omit them or pass different values. The saved files let Lattice accept such starts
+/// too.
 public final class InitialMembers {
     private static final Logger LOG = LoggerFactory.getLogger(InitialMembers.class);
 
@@ -29,9 +31,11 @@ public final class InitialMembers {
     private final String token;
     private final boolean restored;
 
-    /// @param folder what etcd calls the data directory
-    /// @param members by name
-    /// @param restored whether the member has yet to begin with data that were restored
+    /// Creates the initial members without saving them.
+    ///
+    /// @param folder etcd's data directory (`--data-dir`)
+    /// @param members the peer URLs by member name
+    /// @param restored whether the member has restored data that it has not started with yet
     InitialMembers(Path folder, Map<String, MemberUrl> members, String token, boolean restored) {
         this.folder = folder;
         this.members = members;
@@ -39,7 +43,7 @@ public final class InitialMembers {
         this.restored = restored;
     }
 
-    /// The name that the member has by its data; empty if there are none.
+    /// Returns the node id stored in the member's data, or empty if there is no data.
     static Optional<String> nameByData(Path folder) throws OptionException {
         try {
             return RaftHost.nodeOf(DataFolder.store(folder));
@@ -48,9 +52,10 @@ public final class InitialMembers {
         }
     }
 
-    /// What was kept with the data, or came with those that were restored; nothing if there are none.
+    /// Loads the members and token that were saved with the data or with a restored snapshot. Both
+    /// are empty if there is no data.
     ///
-    /// @param hasData whether the member has any
+    /// @param hasData whether the member has data
     static InitialMembers kept(Path folder, boolean hasData) throws OptionException {
         Path arrived = folder.resolve(RestoredState.FOLDER);
         boolean restored =
@@ -91,7 +96,7 @@ public final class InitialMembers {
         return members;
     }
 
-    /// Empty if it isn't known.
+    /// Returns the cluster token, or an empty string if it is unknown.
     String token() {
         return token;
     }
@@ -100,24 +105,25 @@ public final class InitialMembers {
         return restored;
     }
 
-    /// Checks what [#leave] is to be given.
+    /// Validates a member list before it is passed to [#leave].
     ///
-    /// @throws OptionException if a member couldn't be started with it
+    /// @throws OptionException if a member could not be started with the list
     public static void check(List<String> members) throws OptionException {
         var _ = read(members);
     }
 
-    /// Leaves them with data that are being restored.
+    /// Saves the members and token next to data that is being restored from a snapshot.
     ///
-    /// @param folder that of the restored state
-    /// @param members each as NAME=URL
-    /// @param token empty if the first start is to say which
+    /// @param folder the directory of the restored state
+    /// @param members the members, each as NAME=URL
+    /// @param token the cluster token; empty to let the first start determine it
     public static void leave(Path folder, List<String> members, String token) throws IOException {
         Files.write(folder.resolve(MEMBERS), members);
         Files.writeString(folder.resolve(TOKEN), token);
     }
 
-    /// Takes what was left with restored data to where it stays when the member begins with them. To be done before that.
+    /// Copies the files saved with restored data to their permanent location in the data directory.
+    /// Must be called before the member starts with that data.
     public static void takeRestored(Path folder) throws IOException {
         Path restored = folder.resolve(RestoredState.FOLDER);
         for (String name : List.of(MEMBERS, TOKEN)) {
@@ -127,9 +133,10 @@ public final class InitialMembers {
         }
     }
 
-    /// Keeps them for later starts, once the data are the member's. Without that later starts need the options again.
+    /// Saves the members and token for later starts. Called once the member owns the data. If
+    /// saving fails, later starts need the options again.
     ///
-    /// @param cluster the name of the cluster, which may have had another token than the options say
+    /// @param cluster the cluster's actual name, which may differ from the token in the options
     public void keep(String cluster) {
         try {
             FileTrees.createPrivateDirectory(folder);
@@ -144,7 +151,8 @@ public final class InitialMembers {
         }
     }
 
-    /// Keeps only what the cluster is called that a member without data joins: if it ends before it serves, it has data of that cluster.
+    /// Saves only the name of the cluster that a member without data is joining. If the member
+    /// exits before it serves, it may already hold data of that cluster.
     public void keepCluster(String cluster) throws IOException {
         FileTrees.createPrivateDirectory(folder);
         write(TOKEN, cluster);

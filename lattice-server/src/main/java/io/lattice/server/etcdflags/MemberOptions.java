@@ -9,15 +9,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Translates the options about who the members are.
+/// Translates etcd's membership options, such as `--name`, `--initial-cluster` and
+/// `--discovery-srv`, into Lattice configuration keys.
 final class MemberOptions {
     private final GivenOptions options;
     private final OptionSettings settings;
     private final Path folder;
     private final List<String> notices;
 
-    /// @param folder what etcd calls the data directory
-    /// @param notices takes what the log should say
+    /// Creates a translator that writes to the given settings.
+    ///
+    /// @param folder etcd's data directory (`--data-dir`)
+    /// @param notices collects warnings for the log
     MemberOptions(
             GivenOptions options, OptionSettings settings, Path folder, List<String> notices) {
         this.options = options;
@@ -26,8 +29,8 @@ final class MemberOptions {
         this.notices = notices;
     }
 
-    /// Finds out who the members are, which later starts have to know. Options that don't fit a member's data are left aside: etcd looks at
-    /// none once there are data.
+    /// Determines the members and returns them, to be saved for later starts. Options that conflict
+    /// with the member's existing data are ignored, because etcd ignores them all once it has data.
     InitialMembers translate() throws OptionException {
         boolean discovers = options.has("discovery-srv");
         if (discovers && options.has("initial-cluster")) {
@@ -44,7 +47,7 @@ final class MemberOptions {
         Map<String, MemberUrl> members = new LinkedHashMap<>(listed);
         if (listed.isEmpty() && counts(known, kept.areRestored())) {
             members.putAll(known);
-            // The data of another member are refused by their name.
+            // Data that belongs to another member is rejected later because its name differs.
             boolean named = options.has("name") || begunAs.filter(known::containsKey).isEmpty();
             name = named && known.containsKey(name) ? name : begunAs.orElse(name);
         } else if (discovers) {
@@ -64,7 +67,7 @@ final class MemberOptions {
         String token = token(kept);
         settings.set("cluster.node_id", name, "name");
         settings.set("cluster.name", clusterName(token), "initial-cluster-token");
-        // One that has served alone, or has restored data, joins nobody.
+        // A member that has run alone, or has restored data, does not join an existing cluster.
         boolean alone =
                 members.size() == 1 && (!known.isEmpty() || options.isOn("force-new-cluster"));
         settings.set(
@@ -80,10 +83,10 @@ final class MemberOptions {
         return new InitialMembers(folder, members, token, kept.areRestored());
     }
 
-    /// Returns whether `name` is a new label of the member whose data these are. It is not if the data are
-    /// those of another listed member.
+    /// Returns whether `name` is a different name for the member that owns the data. It is not if
+    /// the data belongs to another listed member.
     ///
-    /// @param nodeId the id in the data
+    /// @param nodeId the node id stored in the data
     /// @param kept the members of the last start, by node id
     private static boolean isRenamed(
             String nodeId,
@@ -97,7 +100,7 @@ final class MemberOptions {
                 && (!members.containsKey(nodeId) || (before != null && before.isSamePlace(own)));
     }
 
-    /// Lists this member under its node id. Another member that has taken that name makes way.
+    /// Lists this member under its node id. If another member has that name, the two swap names.
     private static Map<String, MemberUrl> underNodeId(
             Map<String, MemberUrl> members, String name, String nodeId) {
         Map<String, MemberUrl> renamed = new LinkedHashMap<>();
@@ -107,7 +110,8 @@ final class MemberOptions {
         return renamed;
     }
 
-    /// Whether a member goes by those that are known if no others are listed. One alone may have moved, and says where it is.
+    /// Returns whether to use the saved members when the options list none. A single member may
+    /// have moved, so an explicitly advertised URL normally takes precedence.
     private boolean counts(Map<String, MemberUrl> known, boolean restored) {
         boolean isAsked =
                 restored
@@ -131,7 +135,8 @@ final class MemberOptions {
                 option);
     }
 
-    /// As in etcd, the two options have to agree, whichever names of the host they use.
+    /// Checks, as etcd does, that `--initial-advertise-peer-urls` agrees with `--initial-cluster`.
+    /// The two may use different names for the same host.
     private void requireOwn(String name) throws OptionException {
         List<MemberUrl> own = MemberUrl.list(options, "initial-advertise-peer-urls");
         for (String member : options.list("initial-cluster")) {
@@ -151,7 +156,7 @@ final class MemberOptions {
                                 options.text("initial-cluster")));
     }
 
-    /// Those of the option, unless the data know better.
+    /// Returns the members of `--initial-cluster`, or none if the saved members override them.
     private Map<String, MemberUrl> listed(
             String name, Map<String, MemberUrl> known, boolean restored) throws OptionException {
         Map<String, MemberUrl> listed = listed();
@@ -186,7 +191,7 @@ final class MemberOptions {
         return members;
     }
 
-    /// That of the data, if it is known.
+    /// Returns the cluster token. A token saved with the data overrides the option.
     private String token(InitialMembers kept) {
         String given = options.text("initial-cluster-token");
         if (kept.token().isEmpty() || clusterName(kept.token()).equals(clusterName(given))) {
@@ -200,7 +205,8 @@ final class MemberOptions {
         return kept.token();
     }
 
-    /// The token, or, as it may have any letters, a name that only this token has.
+    /// Returns the token if it is a valid cluster name, or else a unique name derived from it. A
+    /// token may contain any characters.
     static String clusterName(String token) {
         return ConfigLoader.allows("cluster.name", token)
                 ? token

@@ -6,15 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A URL by which a port is reached, or on which it listens.
+/// An `http` or `https` URL from an etcd option: an address that a member listens on or advertises.
 record MemberUrl(boolean secured, HostPort address) {
     private static final String HTTP = "http://";
     private static final String HTTPS = "https://";
     private static final String ALLOWED = "http://HOST:PORT or https://HOST:PORT";
 
-    /// Reads one.
+    /// Parses one URL.
     ///
-    /// @param option whose value it is
+    /// @param option the name of the option that has this value, for messages
     static MemberUrl parse(String option, String text) throws OptionException {
         MemberUrl url = parse(text);
         if (url == null) {
@@ -32,7 +32,7 @@ record MemberUrl(boolean secured, HostPort address) {
         return address == null ? null : new MemberUrl(secured, address);
     }
 
-    /// Reads those of an option. Empty if it has none.
+    /// Parses the URLs of an option. Returns an empty list if the option has no value.
     static List<MemberUrl> list(GivenOptions options, String option) throws OptionException {
         List<MemberUrl> urls = new ArrayList<>();
         for (String text : options.list(option)) {
@@ -45,7 +45,8 @@ record MemberUrl(boolean secured, HostPort address) {
         return urls;
     }
 
-    /// Whether both lead to the same port, with TLS or not. Hosts may have several names.
+    /// Returns whether both URLs resolve to the same address and port, regardless of the scheme. A
+    /// host may have several names.
     boolean isSamePlace(MemberUrl other) {
         if (address.equals(other.address)) {
             return true;

@@ -1,10 +1,11 @@
 package io.lattice.server.etcdflags;
 
-/// An option, or several together, that no node can be started with. The message is for whoever gave them.
+/// Thrown when an etcd option, or a combination of options, prevents the node from starting. The
+/// message is written for the operator.
 public final class OptionException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /// Whether the command line itself was wrong, so that its usage is of help.
+    /// Whether the command line is malformed, so that the usage text should be shown.
     private final boolean usage;
 
     private OptionException(String message, boolean usage) {
@@ -16,12 +17,12 @@ public final class OptionException extends Exception {
         return new OptionException(message, false);
     }
 
-    /// The same for an option that can't be read at all.
+    /// Returns an exception for an option that cannot be parsed.
     static OptionException ofUsage(String message) {
         return new OptionException(message, true);
     }
 
-    /// Whether the command line itself was wrong, so that its usage is of help.
+    /// Returns whether the command line is malformed, so that the usage text should be shown.
     public boolean isUsage() {
         return usage;
     }

@@ -14,9 +14,11 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
 
-/// Reads the file that `--config-file` names: options by their names, those of TLS in two sections.
+/// Reads etcd's YAML configuration file (`--config-file`). Its keys are option names, except that
+/// the TLS options are nested in the sections `client-transport-security` and
+/// `peer-transport-security`.
 final class OptionFile {
-    /// Names in the sections that aren't those of the options with the section's prefix.
+    /// The keys of the TLS sections whose option name is not the section's prefix plus the key.
     private static final Map<String, String> OF_CLIENTS =
             Map.of("allowed-hostname", "client-cert-allowed-hostname");
 
@@ -34,9 +36,9 @@ final class OptionFile {
         this.options = options;
     }
 
-    /// Reads a file.
+    /// Reads a file into the given options.
     ///
-    /// @return what the log should say about it
+    /// @return warnings about the file, for the log
     static List<String> read(Path path, GivenOptions options) throws OptionException {
         OptionFile file = new OptionFile(path, options);
         file.take(file.parse());
@@ -116,7 +118,7 @@ final class OptionFile {
             return;
         }
         if (option == null) {
-            // As etcd does, whose own sample has some that it forgot.
+            // etcd ignores unknown keys too. Its own sample file contains obsolete ones.
             notices.add("%s: %s is no option of etcd's: ignored".formatted(path, written));
             return;
         }

@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.tomlj.Toml;
 
-/// Keys of Lattice's configuration, each with the option that it comes from.
+/// Collects the Lattice configuration keys derived from etcd options. It remembers which option
+/// each key came from, so that error messages can name the option instead of the key.
 final class OptionSettings {
     private final GivenOptions options;
     private final Map<String, String> settings = new LinkedHashMap<>();
@@ -52,9 +53,9 @@ final class OptionSettings {
         set(key, options.duration(option).toMillis(), option);
     }
 
-    /// The configuration, with Lattice's defaults for all else.
+    /// Builds the configuration, with Lattice's defaults for all other keys.
     ///
-    /// @throws OptionException if it breaks a rule; the message names options instead of keys
+    /// @throws OptionException if the configuration is invalid; the message names options, not keys
     LatticeConfig load(Path workingDirectory) throws OptionException {
         try {
             return ConfigLoader.load("", "etcd", workingDirectory, Map.of(), settings);
@@ -72,10 +73,10 @@ final class OptionSettings {
         }
     }
 
-    /// A message with the names that etcd has for the keys in it.
+    /// Replaces the configuration keys in a message with etcd's option names.
     private String inOptions(String message) {
         String text = message;
-        // The longest first: some are the beginning of others.
+        // Longest first, because some keys are prefixes of others.
         for (String key :
                 origins.keySet().stream()
                         .sorted(Comparator.comparingInt(String::length).reversed())

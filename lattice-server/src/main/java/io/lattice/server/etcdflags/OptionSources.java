@@ -6,15 +6,16 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Reads options from the command line, as Go's package `flag` does, and from the environment.
+/// Reads etcd options from the command line, with the syntax of Go's `flag` package, and from
+/// `ETCD_*` environment variables.
 final class OptionSources {
     private static final String PREFIX = "ETCD_";
 
     private OptionSources() {}
 
-    /// Reads a command line.
+    /// Reads a command line into the given options.
     ///
-    /// @return whether help is wanted, instead of anything else
+    /// @return whether help was requested, which overrides all other options
     static boolean readArguments(List<String> arguments, GivenOptions options)
             throws OptionException {
         List<String> left = new ArrayList<>(arguments);
@@ -62,16 +63,16 @@ final class OptionSources {
         }
     }
 
-    /// Reads `ETCD_NAME` and its like, for options that the command line doesn't have.
+    /// Reads variables such as `ETCD_NAME` for the options that are not on the command line.
     ///
-    /// @return what the log should say about it
-    /// @throws OptionException if an option stands in both
+    /// @return warnings about the variables, for the log
+    /// @throws OptionException if an option is set both on the command line and in the environment
     static List<String> readEnvironment(Map<String, String> environment, GivenOptions options)
             throws OptionException {
         Map<String, String> left = new TreeMap<>(environment);
         left.keySet().removeIf(variable -> !variable.startsWith(PREFIX));
         List<String> notices = new ArrayList<>();
-        // Images say by it which version they hold.
+        // Container images use this variable to state which version they contain.
         String version = left.remove(variable("version"));
         if (version != null && !version.isEmpty()) {
             notices.add("%s=%s sets no option: ignored".formatted(variable("version"), version));
@@ -97,7 +98,7 @@ final class OptionSources {
         return notices;
     }
 
-    /// The variable that sets an option.
+    /// Returns the name of the environment variable that sets an option.
     static String variable(String name) {
         return PREFIX + name.replace('-', '_').toUpperCase(Locale.ROOT);
     }

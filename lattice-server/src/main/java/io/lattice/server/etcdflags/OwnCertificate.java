@@ -13,17 +13,18 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The certificates of `--auto-tls` and `--peer-auto-tls`, which nobody else has signed: who connects can't know whom it talks to, but
-/// nobody else can listen. As etcd's, they lie in the data directory, and are kept.
+/// A self-generated certificate for `--auto-tls` or `--peer-auto-tls`. No trusted CA signs it, so
+/// it encrypts connections but does not authenticate the member. As in etcd, it is stored in the
+/// data directory and reused on later starts.
 ///
-/// @param made the outermost folder that was made for them; null: they were there
-/// @param folder in which they are
+/// @param made the outermost directory created for the certificate; null if it already existed
+/// @param folder the directory that holds the certificate
 record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
     private static final String SUBFOLDER = "server";
 
-    /// The one in a folder, made anew if there is none, or none that is valid.
+    /// Returns the certificate in a directory, and generates one if it is missing or invalid.
     ///
-    /// @param hosts by which the port is reached
+    /// @param hosts the URLs whose hosts the certificate must name
     static OwnCertificate in(Path folder, String member, List<MemberUrl> hosts)
             throws OptionException {
         Path leaf = folder.resolve(SUBFOLDER);
@@ -52,7 +53,7 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
         return parent == null || Files.exists(parent) ? folder : outermostMissing(parent);
     }
 
-    /// Leaves no trace if the member can't be started after all.
+    /// Deletes the generated files and directories. Called if the member cannot start after all.
     void undo() throws OptionException {
         if (made == null) {
             return;
@@ -65,7 +66,7 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
                 Files.delete(above);
             }
         } catch (DirectoryNotEmptyException e) {
-            // Somebody else has begun to use it.
+            // Something else has put files into the directory, so it stays.
         } catch (IOException e) {
             throw OptionException.of("%s can't be removed: %s".formatted(folder, e));
         }

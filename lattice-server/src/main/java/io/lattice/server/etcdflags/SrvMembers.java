@@ -9,19 +9,21 @@ import java.util.Map;
 import java.util.function.Function;
 import javax.naming.NamingException;
 
-/// The members that `--discovery-srv` finds. Each is called after its host: with etcd a member knows only its own name at first, but
-/// nodes of Lattice know each other by name.
+/// The cluster members that `--discovery-srv` finds in DNS SRV records. Each member is named after
+/// its host. An etcd member initially knows only its own name, but Lattice nodes identify each
+/// other by name, so all nodes must derive the same names.
 ///
-/// @param members by name
+/// @param members the peer URLs by member name
 record SrvMembers(Map<String, MemberUrl> members) {
-    /// Finds them.
+    /// Looks up the members in DNS.
     ///
     /// @throws OptionException if there are none
     static SrvMembers find(GivenOptions options) throws OptionException {
         return new SrvMembers(named(asked(options)));
     }
 
-    /// As with etcd, one service that DNS doesn't answer for is no error if the other one has members.
+    /// Queries the TLS and plain-text service names. As in etcd, one failed query is not an error
+    /// if the other returns members.
     private static List<MemberUrl> asked(GivenOptions options) throws OptionException {
         String suffix =
                 options.has("discovery-srv-name") ? "-" + options.text("discovery-srv-name") : "";
@@ -47,7 +49,8 @@ record SrvMembers(Map<String, MemberUrl> members) {
         return urls;
     }
 
-    /// By the first part of their hosts' names if that tells them apart, else by the whole, else with the port.
+    /// Names the members by the first unique form among: the first label of the host name, the full
+    /// host name, and the host name with the port.
     private static Map<String, MemberUrl> named(List<MemberUrl> urls) throws OptionException {
         List<MemberUrl> sorted =
                 urls.stream().sorted(Comparator.comparing(MemberUrl::toString)).toList();
@@ -67,9 +70,9 @@ record SrvMembers(Map<String, MemberUrl> members) {
                         .formatted(sorted));
     }
 
-    /// What the member is called that others reach by a URL.
+    /// Returns the name of the member with the given peer URL.
     ///
-    /// @throws OptionException if there is none
+    /// @throws OptionException if there is no such member
     String nameOf(MemberUrl url) throws OptionException {
         return members.entrySet().stream()
                 .filter(member ->

@@ -17,18 +17,19 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.InitialDirContext;
 import org.jspecify.annotations.Nullable;
 
-/// Asks DNS where a service is. The system says which servers to ask.
+/// Looks up DNS SRV records, using the system's name servers and search domains.
 final class SrvRecords {
     private static final String KIND = "SRV";
     private static final Path SYSTEM = Path.of("/etc/resolv.conf");
 
     private SrvRecords() {}
 
-    /// The places of a service.
+    /// Returns the addresses of a service.
     ///
-    /// @param name such as `_etcd-server._tcp.example.com`, or without the domains that the system searches
-    /// @return empty if there is no such service
-    /// @throws NamingException if DNS doesn't answer
+    /// @param name a name such as `_etcd-server._tcp.example.com`; it may omit a system search
+    ///     domain
+    /// @return the addresses, or an empty list if there is no such service
+    /// @throws NamingException if DNS does not respond
     static List<HostPort> of(String name) throws NamingException {
         List<HostPort> places = asked(name);
         for (String domain : places.isEmpty() ? searched() : List.<String>of()) {
@@ -37,7 +38,7 @@ final class SrvRecords {
         return places;
     }
 
-    /// The last line with `search` or `domain` counts.
+    /// Returns the search domains, from the last `search` or `domain` line of `resolv.conf`.
     private static List<String> searched() {
         try {
             return Files.readAllLines(SYSTEM, StandardCharsets.ISO_8859_1).stream()
@@ -51,7 +52,8 @@ final class SrvRecords {
         }
     }
 
-    // DNS answers with texts, from which no objects are made. Its context wants a Hashtable.
+    // DNS returns only strings, so JNDI creates no objects from them. Its context requires a
+    // Hashtable.
     @SuppressWarnings({"BanJNDI", "JdkObsolete"})
     private static List<HostPort> asked(String name) throws NamingException {
         Hashtable<String, String> environment = new Hashtable<>();
@@ -66,7 +68,8 @@ final class SrvRecords {
         }
     }
 
-    /// A record reads `PRIORITY WEIGHT PORT HOST.`; one that says that there is no service has the host `.`.
+    /// Parses records of the form `PRIORITY WEIGHT PORT HOST.`. The host `.` means that there is no
+    /// service.
     private static List<HostPort> places(@Nullable Attribute records) throws NamingException {
         List<HostPort> places = new ArrayList<>();
         if (records == null) {

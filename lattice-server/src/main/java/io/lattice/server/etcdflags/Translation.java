@@ -13,18 +13,19 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Says in Lattice's configuration what etcd's options ask for. What they leave open is as in etcd where users would notice, and
-/// Lattice's own default elsewhere.
+/// Translates etcd's options into a Lattice configuration. Settings that the options leave
+/// unspecified follow etcd's defaults where users would notice a difference, and Lattice's defaults
+/// elsewhere.
 final class Translation {
     private static final long DAY_MS = Duration.ofDays(1).toMillis();
 
-    /// etcd's, in seconds.
+    /// etcd's maximum lease TTL, in seconds.
     private static final long LEASE_TTL_MAX = 9_000_000_000L;
 
-    /// Without an election under way.
+    /// The base request timeout, before time for an election is added.
     private static final int REQUEST_MS = 5_000;
 
-    /// Names that etcd knows, of suites that HTTP/2 forbids.
+    /// Matches the cipher suites that etcd accepts but HTTP/2 forbids.
     private static final Pattern WEAK_SUITE =
             Pattern.compile(
                     "TLS_(ECDHE_ECDSA|ECDHE_RSA|RSA)_WITH_(RC4_128|3DES_EDE_CBC|AES_(128|256)_(CBC|GCM))_SHA(256|384)?");
@@ -35,7 +36,7 @@ final class Translation {
     private final GivenOptions options;
     private final Path workingDirectory;
 
-    /// What etcd calls the data directory.
+    /// etcd's data directory (`--data-dir`).
     private final Path folder;
 
     private final OptionSettings settings;
@@ -49,8 +50,10 @@ final class Translation {
         this.settings = new OptionSettings(options);
     }
 
-    /// @param folder what etcd calls the data directory
-    /// @param notices what the log should say
+    /// The result of translating etcd's options: the configuration and the initial members.
+    ///
+    /// @param folder etcd's data directory (`--data-dir`)
+    /// @param notices warnings about the options, for the log
     record Result(
             LatticeConfig config, Path folder, InitialMembers members, List<String> notices) {}
 
@@ -125,15 +128,15 @@ final class Translation {
                 "listeners.grpc.plain_binds",
                 listens.stream().filter(url -> secured && !url.secured()).map(MemberUrl::address),
                 "listen-client-urls");
-        // Without these URLs, clients are sent to where the port listens. As in etcd, so they are
-        // if the default is given with a port that all can reach.
+        // Without advertised URLs, clients are sent to the listen address. As in etcd, the same
+        // holds if the default URL is given and the port listens on all interfaces.
         boolean isDefault =
                 !options.isUnusual("advertise-client-urls") && binds.getFirst().isWildcard();
         if (!isDefault
                 && (options.has("advertise-client-urls") || !options.has("listen-client-urls"))) {
             settings.setAll(
                     "cluster.client_urls",
-                    // Sorted, as etcd tells them.
+                    // Sorted, as etcd returns them.
                     MemberUrl.list(options, "advertise-client-urls").stream()
                             .map(MemberUrl::toString)
                             .sorted(),
@@ -191,7 +194,7 @@ final class Translation {
         settings.set("listeners.grpc.min_tls_version", lowest.substring(3), "tls-min-version");
         List<String> suites = new ArrayList<>();
         for (String given : options.list("cipher-suites")) {
-            // By its former name, which etcd takes and lists for hardened clusters have.
+            // Accepts the suite's former name, which etcd accepts and hardening guides list.
             String suite = given.endsWith("_CHACHA20_POLY1305") ? given + "_SHA256" : given;
             if (CipherSuites.SOUND.contains(suite)) {
                 suites.add(suite);
@@ -330,7 +333,7 @@ final class Translation {
                     "--election-timeout: found %d with --heartbeat-interval %d; allowed five times as much or more, up to 50000"
                             .formatted(election, heartbeat));
         }
-        // In etcd a lease lasts one and a half elections at least.
+        // In etcd a lease lasts at least one and a half election timeouts.
         long leaseMs = Math.ceilDiv(3 * election, 2_000) * 1_000;
         settings.set("tenants.lease_ttl_default_ms", leaseMs, "election-timeout");
         settings.set("tenants.lease_ttl_max_ms", LEASE_TTL_MAX * 1_000, "election-timeout");

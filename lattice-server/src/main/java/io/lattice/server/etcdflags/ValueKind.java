@@ -6,30 +6,31 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What an option's value may be, written as Go's package `flag` reads it. Each value has one form in which it is kept.
+/// The type of an etcd option's value, with the syntax of Go's `flag` package. Each type converts
+/// its values to one canonical string form.
 enum ValueKind {
-    /// Kept as it is.
+    /// Any text, stored unchanged.
     TEXT {
         @Override
         @Nullable String kept(String text) {
             return text;
         }
     },
-    /// Kept as `true` or `false`.
+    /// A boolean, stored as `true` or `false`.
     BOOLEAN {
         @Override
         @Nullable String kept(String text) {
             return TRUE.contains(text) ? "true" : FALSE.contains(text) ? "false" : null;
         }
     },
-    /// Any text, or none: of options that etcd had once and ignores now.
+    /// Any text or no value, for obsolete options that etcd accepts and ignores.
     FORGOTTEN {
         @Override
         @Nullable String kept(String text) {
             return text;
         }
     },
-    /// Kept in decimal digits.
+    /// An integer, stored in decimal.
     INTEGER {
         @Override
         @Nullable String kept(String text) {
@@ -48,7 +49,8 @@ enum ValueKind {
             return number == null || number.startsWith("-") ? null : number;
         }
     },
-    /// A time such as `1h30m`. Kept in nanoseconds, as which it stands in files.
+    /// A duration such as `1h30m`. It is stored in nanoseconds, the unit of plain numbers in
+    /// configuration files.
     DURATION {
         @Override
         @Nullable String kept(String text) {
@@ -73,7 +75,7 @@ enum ValueKind {
             Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,9})?|\\.[0-9]{1,9})(ns|us|µs|ms|s|m|h)");
     private static final Pattern TIME = Pattern.compile("[+-]?(?:" + PART.pattern() + ")+");
 
-    /// Whether the option may stand alone, and then means `true`.
+    /// Returns whether the option may appear without a value, which then means `true`.
     boolean standsAlone() {
         return this == BOOLEAN || this == FORGOTTEN;
     }
@@ -89,6 +91,6 @@ enum ValueKind {
         };
     }
 
-    /// The form in which a value is kept, or null if the text is none.
+    /// Returns the canonical form of a value, or null if the text is invalid for this type.
     abstract @Nullable String kept(String text);
 }

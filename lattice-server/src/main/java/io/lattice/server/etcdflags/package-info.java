@@ -1,6 +1,7 @@
-/// etcd's command line, environment and configuration file: what they ask for becomes a configuration of Lattice.
+/// Translates etcd's command-line options, environment variables and configuration file into a
+/// Lattice configuration, so that Lattice can be started like etcd.
 ///
-/// Used by the thread that starts the process. Starts nothing itself.
+/// The code runs on the startup thread and does not start the node itself.
 @NullMarked
 package io.lattice.server.etcdflags;
 
