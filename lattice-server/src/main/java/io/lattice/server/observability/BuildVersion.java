@@ -5,13 +5,13 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/// The version that the build wrote down.
+/// Reads Lattice's version from the properties file that the build generates.
 public final class BuildVersion {
     private static final String RESOURCE = "/io/lattice/server/cli/build.properties";
 
     private BuildVersion() {}
 
-    /// Of Lattice, such as `0.1.0`.
+    /// Returns Lattice's version, such as `0.1.0`.
     public static String lattice() {
         try (InputStream in = BuildVersion.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {

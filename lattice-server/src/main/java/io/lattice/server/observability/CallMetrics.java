@@ -24,19 +24,23 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
-/// Counts the calls of the client port, as a tracer of its server: it sees every call, those that no service takes included,
-/// and its bytes. Runs on the event loops; a call costs one small object, two looks at the clock and a few striped counters.
+/// Records the metrics of gRPC calls on the client port: counts, status codes, durations and bytes.
+/// As a server stream tracer it sees every call, including calls to unknown methods. It runs on the
+/// event loops, and each call costs one small object, two clock reads and a few striped counter
+/// updates.
 ///
-/// Which methods there are is fixed at the start, so that no client can make up names.
+/// The set of methods is fixed at startup, so clients cannot create metric labels by inventing
+/// method names.
 public final class CallMetrics extends ServerStreamTracer.Factory {
     private static final Status.Code[] CODES = Status.Code.values();
 
-    /// gRPC's own histogram has those of our buckets that are from here on.
+    /// The lowest bucket bound that the standard gRPC histogram exports.
     private static final double GRPC_BOUND_MIN_SECONDS = 0.005;
 
     private static final Set<String> WRITES = Set.of("Put", "DeleteRange", "Txn", "Compact");
 
-    /// Calls that last until something happens that their client waits for. Streams of requests do so too.
+    /// The methods whose calls last until an event that the client waits for. Calls with a request
+    /// stream are treated the same way.
     private static final Set<String> WAITS =
             Set.of(
                     LockGrpc.getLockMethod().getFullMethodName(),
@@ -52,18 +56,21 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     private final LongAdder sentBytes = new LongAdder();
     private final CallListener listener;
 
-    /// Told of each call that ended. Called on event loops: it must not block.
+    /// A callback for every completed gRPC call. It runs on the event loops and must not block.
     public interface CallListener {
-        /// A call ended.
+        /// Handles a completed call.
         ///
-        /// @param method such as `etcdserverpb.KV/Put`
-        /// @param headers what the client sent
-        /// @param nanos since it began
-        /// @param waits whether the client decides how long the call lasts
+        /// @param method the full method name, such as `etcdserverpb.KV/Put`
+        /// @param headers the request headers
+        /// @param nanos the duration of the call
+        /// @param waits whether the client decides how long the call lasts, as with a watch or a
+        ///     lock
         void ended(String method, Metadata headers, Status.Code code, long nanos, boolean waits);
     }
 
-    /// @param services whose calls are told apart
+    /// Creates the counters for the methods of the given services.
+    ///
+    /// @param services the services whose methods are counted separately
     public CallMetrics(Collection<ServiceDescriptor> services, CallListener listener) {
         this.listener = listener;
         for (ServiceDescriptor service : services) {
@@ -87,7 +94,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         return new CallTracer(fullMethodName, method, headers);
     }
 
-    /// The counters of one method.
+    /// The counters of one gRPC method.
     private static final class Method {
         private final String service;
         private final String name;
@@ -115,7 +122,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
             }
         }
 
-        /// Of the etcd API, in small letters: `delete_range`.
+        /// Returns the method's name in snake case, such as `delete_range`.
         private String operation() {
             return name.replaceAll("([a-z])([A-Z])", "$1_$2").toLowerCase(Locale.ROOT);
         }
@@ -125,7 +132,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         }
     }
 
-    /// Follows one call. On the call's event loop.
+    /// Records the messages, bytes and outcome of one call. Runs on the call's event loop.
     private final class CallTracer extends ServerStreamTracer {
         private final String fullName;
         private final Method method;
@@ -170,12 +177,12 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         }
     }
 
-    /// Totals since the start: what the status view shows as rates.
+    /// The call totals since startup, from which the status page computes rates.
     ///
-    /// @param errors calls that ended other than well, cancelled ones aside
+    /// @param errors the number of calls that ended with a status other than OK or CANCELLED
     public record Totals(long requests, long errors, long receivedBytes, long sentBytes) {}
 
-    /// The totals of all methods of the etcd API.
+    /// Returns the totals over all methods of the etcd API.
     public Totals totals() {
         long requests = 0;
         long errors = 0;
@@ -192,7 +199,8 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         return new Totals(requests, errors, receivedBytes.sum(), sentBytes.sum());
     }
 
-    /// Writes that ended without anybody knowing whether they were made: what etcd calls failed proposals.
+    /// Returns the number of writes that ended with an unknown outcome, which etcd calls failed
+    /// proposals.
     long undecidedWrites() {
         long count = 0;
         for (Method method : methods.values()) {
@@ -203,7 +211,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         return count;
     }
 
-    /// Ranges that were answered.
+    /// Returns the number of successful range requests.
     long ranges() {
         return Stream.of(KVGrpc.getRangeMethod(), KVGrpc.getRangeStreamMethod())
                 .map(method -> methods.get(method.getFullMethodName()))
@@ -218,7 +226,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         return all;
     }
 
-    /// Adds what was counted to a scrape.
+    /// Adds the call metrics to a scrape.
     void collect(MetricFamilies families) {
         String[] grpc = {"grpc_service", "grpc_method", "grpc_type"};
         MetricFamilies.Family started =
@@ -315,7 +323,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         }
     }
 
-    /// The names that gRPC for Go, and so etcd, has for the codes.
+    /// Returns the name that gRPC for Go, and therefore etcd, uses for a status code.
     static String goName(Status.Code code) {
         return switch (code) {
             case OK -> "OK";

@@ -15,11 +15,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Bridges dropwizard registries: `ratis_<component>_<name>`, in small letters with underscores. A member's identity in a
-/// name becomes the label `peer`, the group of
-/// what it is measured in the label `group`.
+/// Exports the Dropwizard metrics of Ratis to Prometheus, under snake-case names of the form
+/// `ratis_<component>_<name>`. A member id inside a metric name becomes the label `peer`. The Raft
+/// group that a registry belongs to becomes the label `group`.
 final class DropwizardCollector extends Collector {
-    /// Node id, a tilde and what tells the member from former ones; perhaps the group.
+    /// Matches a Raft member id: the node id, a tilde, a suffix that distinguishes the member from
+    /// its earlier incarnations, and optionally the group.
     private static final Pattern MEMBER =
             Pattern.compile("_?([A-Za-z0-9][A-Za-z0-9.-]*)~[0-9A-Za-z]+(?:@group-[0-9A-F]+)?");
 
@@ -51,7 +52,7 @@ final class DropwizardCollector extends Collector {
         return new MetricFamilySamples(a.name, a.type, a.help, samples);
     }
 
-    /// Makes the names of one registry.
+    /// Builds the Prometheus names and labels for the metrics of one Dropwizard registry.
     private record Names(String component, String group) implements SampleBuilder {
         @Override
         public MetricFamilySamples.Sample createSample(
@@ -77,7 +78,8 @@ final class DropwizardCollector extends Collector {
             return new MetricFamilySamples.Sample(name, allLabels, allValues, value);
         }
 
-        /// Each scrape makes hundreds for each group: patterns would take most of its time.
+        /// Converts a name to snake case. Each scrape converts hundreds of names per group, so
+        /// regular expressions would dominate its time.
         private static String snake(String name) {
             StringBuilder snake = new StringBuilder(name.length() + 8);
             char before = '_';

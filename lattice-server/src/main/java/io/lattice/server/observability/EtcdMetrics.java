@@ -13,9 +13,10 @@ import io.lattice.server.observability.NodeSnapshot.Tenant;
 import io.lattice.statemachine.keyspace.Operations;
 import io.prometheus.client.Collector;
 
-/// A node's metrics by etcd's names, with etcd's types and labels, since boards rely on them:
-/// `etcd_server_proposals_committed_total` is a gauge there. What counts keys in etcd counts those of the default tenant here, whose
-/// clients have it for their etcd.
+/// Exports a node's metrics under etcd's names, types and labels, because existing dashboards rely
+/// on them. For example, `etcd_server_proposals_committed_total` is a gauge, as in etcd. The key
+/// and revision metrics describe only the default tenant, whose clients see it as their etcd
+/// cluster.
 final class EtcdMetrics {
     private final Instruments instruments;
 
@@ -23,7 +24,7 @@ final class EtcdMetrics {
         this.instruments = instruments;
     }
 
-    /// Adds them to a scrape.
+    /// Adds the etcd-compatible metrics to a scrape.
     void add(MetricFamilies families, NodeSnapshot snapshot) {
         identity(families, snapshot.identity());
         server(families, snapshot);
@@ -57,7 +58,7 @@ final class EtcdMetrics {
         families.labelled(name, Collector.Type.GAUGE, help, label).add(1, value);
     }
 
-    /// On every member, as each applies all.
+    /// Adds the operation counters. They advance on every member, because each applies all writes.
     private void operations(MetricFamilies families, Operations applied) {
         families.counter("etcd_mvcc_put_total", "Puts applied here.", applied.puts());
         families.counter("etcd_mvcc_delete_total", "Deletions applied here.", applied.deletions());
@@ -72,7 +73,7 @@ final class EtcdMetrics {
     }
 
     private static void health(MetricFamilies families, HealthChecks checks) {
-        // Prometheus' library would have counters end in "_total".
+        // Not typed as counters, because the Prometheus library would append "_total".
         families.labelled("etcd_server_health_success", Collector.Type.UNKNOWN, "/health was true.")
                 .add(checks.health().passed());
         families.labelled(

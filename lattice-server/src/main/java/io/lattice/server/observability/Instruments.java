@@ -7,13 +7,15 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/// What is counted while a node works. Thread-safe.
+/// The live counters and histograms that a running node updates and a metrics scrape reads.
+/// Thread-safe.
 ///
-/// @param syncs of the Raft logs, one for each group that is open
-/// @param applies of committed entries, one for each group that is open
-/// @param dirtyEpochs calls refused since they named another routing epoch
-/// @param peers the connections to the other nodes
-/// @param health the checks of this node
+/// @param syncs the fsync durations of the Raft log, one histogram for each open group
+/// @param applies the apply durations of committed entries, one histogram for each open group
+/// @param dirtyEpochs the number of calls rejected because their routing epoch (the version of a
+///     tenant's routing) differed from this node's
+/// @param peers the statistics of the connections to the other nodes
+/// @param health the results of this node's health checks
 public record Instruments(
         CallMetrics calls,
         Supplier<List<DurationHistogram>> syncs,

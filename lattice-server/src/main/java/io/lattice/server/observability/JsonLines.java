@@ -14,8 +14,9 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import org.jspecify.annotations.Nullable;
 
-/// Logs one JSON object a line, with the fields that collectors know from Logstash, whose own encoder builds a mapper for all
-/// of Java's types at each start.
+/// A Logback encoder that writes one JSON object per line, with the Logstash field names that log
+/// collectors expect. The Logstash encoder itself is not used, because it builds a general-purpose
+/// object mapper at every startup.
 public final class JsonLines extends EncoderBase<ILoggingEvent> {
     private static final byte[] NOTHING = {};
 

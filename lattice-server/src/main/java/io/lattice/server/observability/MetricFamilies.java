@@ -26,7 +26,7 @@ final class MetricFamilies {
         labelled(name, Collector.Type.GAUGE, help).add(value);
     }
 
-    /// `name` ends in `_total`.
+    /// Adds a counter, whose `name` must end in `_total`.
     void counter(String name, String help, long value) {
         labelled(name, Collector.Type.COUNTER, help).add(value);
     }
@@ -35,14 +35,15 @@ final class MetricFamilies {
         labelled(name, Collector.Type.HISTOGRAM, help).add(reading);
     }
 
-    /// A family whose samples are told apart by labels; one without samples shows its name and type only.
+    /// Adds a family whose samples are distinguished by labels. A family without samples exports
+    /// only its name and type.
     Family labelled(String name, Collector.Type type, String help, String... labels) {
         Family family = new Family(name, type, help, List.of(labels));
         families.add(family);
         return family;
     }
 
-    /// Adds the samples of one family.
+    /// Collects the samples of one Prometheus metric family.
     static final class Family {
         private final String name;
         private final Collector.Type type;
@@ -61,14 +62,15 @@ final class MetricFamilies {
             return new MetricFamilySamples(name, type, help, samples);
         }
 
-        /// A bucket's bound is a text to Prometheus: where the metric is etcd's, it is written as in etcd.
+        /// Formats a bucket bound. Prometheus compares bounds as strings, so etcd's metrics use
+        /// etcd's formatting.
         private String bound(double seconds) {
             return name.startsWith("lattice_")
                     ? Double.toString(seconds)
                     : BigDecimal.valueOf(seconds).stripTrailingZeros().toPlainString();
         }
 
-        /// Exact up to 2^53, as all that Prometheus takes.
+        /// Adds a sample. Like every Prometheus value, it is exact only up to 2^53.
         void add(long value, String... labelValues) {
             add((double) value, labelValues);
         }

@@ -7,7 +7,8 @@ import io.prometheus.client.Collector;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// A node's own metrics, made at each scrape from one [NodeSnapshot] and the counters.
+/// The Prometheus collector of a node's own metrics. It builds them on each scrape from one
+/// [NodeSnapshot] and the node's live counters.
 final class NodeCollector extends Collector {
     private final Supplier<NodeSnapshot> node;
     private final Instruments instruments;

@@ -7,12 +7,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A node as it stands at one instant: what metrics and status view show.
+/// The state of a node at one instant, as shown by the metrics and the status page. It is unrelated
+/// to Raft snapshots.
 ///
-/// @param groups the Raft groups on this node, by name
-/// @param tenants that they hold, the default tenant first
-/// @param leases that exist, of all tenants
-/// @param watchStreams that are open
+/// @param groups the Raft groups on this node, sorted by name
+/// @param tenants the tenants of those groups, with the default tenant first
+/// @param leases the number of leases of all tenants
+/// @param watchStreams the number of open watch streams
 public record NodeSnapshot(
         Identity identity,
         List<Group> groups,
@@ -27,13 +28,16 @@ public record NodeSnapshot(
         tenants = List.copyOf(tenants);
     }
 
-    /// A Raft group.
+    /// The state of one Raft group on this node.
     ///
-    /// @param durability when its writes are acknowledged: "quorum", "sync" or "async"
+    /// @param durability the mode that determines when writes are acknowledged: "quorum", "sync" or
+    ///     "async"
     public record Group(String name, Consensus consensus, String durability) {}
 
-    /// The only group, or what holds for all of several: a leader only if each has one, a listener only in all of them, sums, and of
-    /// each peer the most that it lacks. Of the log, the first group's positions. Without any group there is no leader.
+    /// Returns the Raft state of the only group, or an aggregate of several groups. The aggregate
+    /// has a leader only if every group has one, and is a listener (non-voting replica) only if the
+    /// node is one in every group. Counts are summed, and each peer has its largest lag. The log
+    /// positions are those of the first group. A node without groups has no leader.
     public Consensus consensus() {
         if (groups.isEmpty()) {
             return Consensus.NONE;
@@ -60,12 +64,13 @@ public record NodeSnapshot(
                 List.copyOf(members.values()));
     }
 
-    /// Who answers.
+    /// The identity, versions and shutdown state of the reporting node.
     ///
-    /// @param memberId as etcd writes it, in hexadecimal digits; empty before the node has a group
-    /// @param version of Lattice
-    /// @param etcdVersion of the etcd whose behaviour is served
-    /// @param drain what is known of stopping
+    /// @param memberId the member id in hexadecimal, as etcd prints it; empty until the node has a
+    ///     group
+    /// @param version the version of Lattice
+    /// @param etcdVersion the etcd version whose behaviour Lattice implements
+    /// @param drain the node's shutdown state
     public record Identity(
             String cluster,
             String nodeId,
@@ -74,13 +79,13 @@ public record NodeSnapshot(
             String etcdVersion,
             Drain drain) {}
 
-    /// Whether the node takes calls.
+    /// The shutdown state of a node, which determines whether it accepts calls.
     public enum Drain {
-        /// It does.
+        /// The node accepts calls.
         SERVING(0),
-        /// It stops: no new calls, those under way finish.
+        /// The node is stopping. It rejects further calls and lets calls in flight finish.
         DRAINING(1),
-        /// It has stopped.
+        /// The node has stopped.
         STOPPED(2);
 
         private final int value;
@@ -89,20 +94,20 @@ public record NodeSnapshot(
             this.value = value;
         }
 
-        /// The metric's value.
+        /// Returns the value that the metric reports for this state.
         public int value() {
             return value;
         }
     }
 
-    /// What the node knows of a Raft group.
+    /// The Raft state of one group, as this node sees it.
     ///
-    /// @param leader node id, null if it knows none
-    /// @param listening whether the node has the data without a vote
-    /// @param canLinearize whether the last look showed that linearizable reads are served
-    /// @param log positions in the log
-    /// @param leaderChanges leaders seen, beyond the first
-    /// @param pendingProposals commands that wait to be proposed
+    /// @param leader the leader's node id; null if no leader is known
+    /// @param listening whether this node is a listener (a non-voting replica)
+    /// @param canLinearize whether a recent probe showed that linearizable reads succeed
+    /// @param log the positions in the Raft log
+    /// @param leaderChanges the number of leaders seen after the first
+    /// @param pendingProposals the number of commands waiting to be proposed
     public record Consensus(
             @Nullable String leader,
             boolean leading,
@@ -121,13 +126,14 @@ public record NodeSnapshot(
         }
     }
 
-    /// Positions in the Raft log.
+    /// The indexes of the last appended, flushed, committed and applied entries of a Raft log.
     public record Log(long last, long flushed, long committed, long applied) {}
 
-    /// A member of a group.
+    /// One member of a Raft group, as this node sees it.
     ///
-    /// @param listener whether it has the data and doesn't vote
-    /// @param lagEntries how many entries it lacks of this node's log; null unless this node leads, and for itself
+    /// @param listener whether the member is a non-voting replica
+    /// @param lagEntries the number of entries by which the member trails this node's log; null if
+    ///     this node is not the leader, and for this node itself
     public record Member(
             String nodeId,
             String raftAddress,
@@ -146,12 +152,13 @@ public record NodeSnapshot(
         }
     }
 
-    /// What is known of the control plane.
+    /// The state of this node's cached manifest, the control plane's description of the tenants and
+    /// Raft groups.
     ///
-    /// @param ageSeconds since the manifest was last confirmed; 0 in standalone mode
-    /// @param routingEpoch the default tenant's
-    /// @param manifestDigest of the manifest in force
-    /// @param refusing whether the control plane has a manifest that this node doesn't take
+    /// @param ageSeconds the time since the manifest was last confirmed; 0 in standalone mode
+    /// @param routingEpoch the version of the default tenant's routing
+    /// @param manifestDigest the digest of the manifest in force
+    /// @param refusing whether this node has rejected the control plane's current manifest
     public record ControlPlane(
             CacheState state,
             double ageSeconds,
@@ -159,18 +166,19 @@ public record NodeSnapshot(
             String manifestDigest,
             boolean refusing) {}
 
-    /// The store of all tenants.
+    /// The storage figures of a node, summed over all its tenants.
     ///
-    /// @param quotaBytes 0: none
-    /// @param operations applied since the start, as of the looks since
+    /// @param quotaBytes the storage quota; 0 if there is none
+    /// @param operations the operations applied since startup, as observed by polling
     public record Storage(long bytes, long liveBytes, long quotaBytes, Operations operations) {}
 
-    /// A tenant's keyspace.
+    /// The state of one tenant and its keyspace (its own set of keys and revisions).
     ///
-    /// @param compactionFloor the compact revision, 0 before the first compaction
-    /// @param keys how many there are, as of the last count
-    /// @param throttled calls refused since the start because the tenant was over its quota
-    /// @param alarms how many stand, for each kind that there is
+    /// @param compactionFloor the compact revision; 0 before the first compaction
+    /// @param keys the number of keys at the last count
+    /// @param throttled the number of calls rejected since startup because the tenant exceeded its
+    ///     quota
+    /// @param alarms the number of active alarms for each alarm type
     public record Tenant(
             String name,
             long revision,

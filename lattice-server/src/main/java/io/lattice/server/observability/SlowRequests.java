@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Logs calls that took long: name, duration, outcome and request id, nothing of what was asked or answered. At most ten lines
-/// a second, since a node that is slow has enough to do; the next line says how many were left out. Runs on event loops.
+/// Logs slow gRPC calls with their method, duration, status code and request id, but never the
+/// content of the request or response. It logs at most ten lines per second, to avoid adding load
+/// to a slow node. The next line reports how many calls were omitted. Runs on the event loops.
 public final class SlowRequests implements CallMetrics.CallListener {
     private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
     private static final int LINES_PER_SECOND_MAX = 10;
@@ -23,7 +24,9 @@ public final class SlowRequests implements CallMetrics.CallListener {
     private final AtomicLong inWindow = new AtomicLong();
     private final AtomicLong leftOut = new AtomicLong();
 
-    /// @param threshold from which on a call is slow; zero: none is
+    /// Creates a logger of slow calls.
+    ///
+    /// @param threshold the duration from which a call counts as slow; zero disables logging
     public SlowRequests(Duration threshold, RequestIds ids) {
         this.thresholdNanos = threshold.isZero() ? Long.MAX_VALUE : threshold.toNanos();
         this.ids = ids;

@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The status view for people: one page, and the JSON object that it fetches every two seconds. Rates are the page's own work,
-/// from two readings of the counters.
+/// Produces the node's status page for operators: one static HTML page, and the JSON object that
+/// the page fetches every two seconds. The page computes rates itself from two successive readings
+/// of the counters.
 final class StatusView {
     private static final String PAGE = "status.html";
 
@@ -32,7 +33,7 @@ final class StatusView {
         this.calls = calls;
     }
 
-    /// The page, the same for every node.
+    /// Returns the HTML page, which is the same for every node.
     static String page() {
         try (InputStream in = StatusView.class.getResourceAsStream(PAGE)) {
             if (in == null) {
@@ -44,7 +45,7 @@ final class StatusView {
         }
     }
 
-    /// The node as it is now.
+    /// Returns the node's current state as JSON.
     String json() {
         NodeSnapshot snapshot = node.get();
         NodeSnapshot.Consensus raft = snapshot.consensus();

@@ -25,8 +25,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The telemetry of one node: its metrics and status view, served with its health on ports of their own while it is open. Any
-/// thread.
+/// Serves a node's Prometheus metrics, status page and health endpoints on dedicated ports until it
+/// is closed. May be used from any thread.
 public final class Telemetry implements AutoCloseable {
     private static final Limits SECURED_LIMITS =
             new Limits(
@@ -41,13 +41,14 @@ public final class Telemetry implements AutoCloseable {
     private final List<TelemetryServer> servers = new ArrayList<>();
     private @Nullable ClientPort secured;
 
-    /// Begins to serve.
+    /// Starts serving on the given ports.
     ///
-    /// @param ports if there are none, others serve [#exposition]
-    /// @param node makes a picture of the node; called for each request, on a thread of the port
-    /// @param libraries the dropwizard registries of libraries as they are now
-    /// @param health for probes
-    /// @throws IOException if the address can't be bound
+    /// @param ports the dedicated ports; if there are none, only other ports serve [#exposition]
+    /// @param node supplies the node's current state; called for each request, on a thread of the
+    ///     port
+    /// @param libraries supplies the current Dropwizard registries of libraries
+    /// @param health the endpoints for health probes
+    /// @throws IOException if an address cannot be bound
     public static Telemetry serve(
             TelemetryPorts ports,
             Supplier<NodeSnapshot> node,
@@ -91,7 +92,7 @@ public final class Telemetry implements AutoCloseable {
         }
     }
 
-    /// The client port without its services.
+    /// Starts the TLS telemetry port, which is a client port without gRPC services.
     private ClientPort securedPort(TelemetryPorts ports, CallMetrics calls, HealthEndpoints health)
             throws IOException {
         return ClientPort.start(
@@ -117,7 +118,7 @@ public final class Telemetry implements AutoCloseable {
                 new TelemetryServer.Page(TextFormat.CONTENT_TYPE_004, this::exposition));
     }
 
-    /// All metrics in Prometheus' text form.
+    /// Returns all metrics in the Prometheus text format.
     public String exposition() {
         StringWriter text = new StringWriter();
         try {
@@ -128,7 +129,7 @@ public final class Telemetry implements AutoCloseable {
         return text.toString();
     }
 
-    /// The first port that is served.
+    /// Returns the number of the first plain-text port.
     ///
     /// @throws IllegalStateException if there is none
     public int port() {

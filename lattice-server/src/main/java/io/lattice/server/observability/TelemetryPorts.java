@@ -6,11 +6,11 @@ import java.net.SocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Where telemetry is served besides the client port.
+/// The addresses on which a node serves metrics and health checks, in addition to the client port.
 ///
-/// @param plain with the status view
-/// @param secured without it
-/// @param tls of the secured ones; null if there are none
+/// @param plain the plain-text addresses, which also serve the status page
+/// @param secured the TLS addresses, which do not serve the status page
+/// @param tls the TLS setup of the secured addresses; may be null if there are none
 public record TelemetryPorts(
         List<InetSocketAddress> plain, List<SocketAddress> secured, @Nullable PortTls tls) {
     public TelemetryPorts {
@@ -21,7 +21,7 @@ public record TelemetryPorts(
         }
     }
 
-    /// One without TLS.
+    /// Returns a single plain-text address.
     static TelemetryPorts plain(InetSocketAddress address) {
         return new TelemetryPorts(List.of(address), List.of(), null);
     }

@@ -21,24 +21,27 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A small HTTP server for the node's health, and for pages that are made when asked for, one at a time. Each connection's
-/// request has a virtual thread, since the JDK's server waits in it for a client that is slow to ask or to read; there are at most
-/// so many connections, and who is slow is cut off. So nobody can hold the node up or use up its memory here.
+/// A small HTTP server for the node's health endpoints and for generated pages such as the metrics.
+/// Pages are generated on demand, one at a time. Each request gets a virtual thread, because the
+/// JDK's server blocks that thread while a client sends or reads slowly. The number of connections
+/// is limited and slow clients are disconnected, so clients of this port cannot stall the node or
+/// exhaust its memory.
 final class TelemetryServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TelemetryServer.class);
     private static final int CONNECTIONS_MAX = 64;
 
-    /// For a request to arrive, and again for its answer to be taken.
+    /// The timeout for receiving a request, and separately for the client to read the response.
     private static final int EXCHANGE_SECONDS_MAX = 10;
 
     private static final int IDLE_SECONDS_MAX = 30;
 
-    /// As on the client port. The JDK's default is six times as much.
+    /// The header size limit, the same as on the client port. The JDK's default is six times
+    /// larger.
     private static final int HEAD_BYTES_MAX = 64 << 10;
 
     static {
-        // The JDK's server takes its limits from here only, when its class is loaded. An
-        // operator's setting wins.
+        // The JDK's server reads its limits only from system properties, when its class is loaded.
+        // A value set by the operator takes precedence.
         limit("sun.net.httpserver.maxReqTime", EXCHANGE_SECONDS_MAX);
         limit("sun.net.httpserver.maxRspTime", EXCHANGE_SECONDS_MAX);
         limit("sun.net.httpserver.idleInterval", IDLE_SECONDS_MAX);
@@ -52,9 +55,9 @@ final class TelemetryServer implements AutoCloseable {
     private final Map<String, Page> pages;
     private final HealthEndpoints health;
 
-    /// What is answered at one path.
+    /// The content served at one HTTP path.
     ///
-    /// @param text made for each request
+    /// @param text generates the response body for each request
     record Page(String contentType, Supplier<String> text) {}
 
     private TelemetryServer(
@@ -70,10 +73,10 @@ final class TelemetryServer implements AutoCloseable {
         server.createContext("/", this::serve);
     }
 
-    /// Binds and serves.
+    /// Binds the address and starts serving.
     ///
-    /// @param pages by path
-    /// @param health what else is answered
+    /// @param pages the pages by path
+    /// @param health the health endpoints, which handle the other paths
     static TelemetryServer start(
             InetSocketAddress address, Map<String, Page> pages, HealthEndpoints health)
             throws IOException {
@@ -114,7 +117,9 @@ final class TelemetryServer implements AutoCloseable {
         }
     }
 
-    /// @return whether it was asked for
+    /// Serves the request if it is for a health endpoint.
+    ///
+    /// @return whether it was for a health endpoint
     private boolean answerHealth(HttpExchange exchange, boolean head) throws IOException {
         CompletableFuture<HttpReply> answer = new CompletableFuture<>();
         if (!health.serve(
