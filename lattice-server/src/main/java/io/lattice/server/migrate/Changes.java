@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// All changes of a cluster from a revision on, whatever becomes of single nodes. Belongs to one thread.
+/// Streams all changes of a cluster from a given revision onwards, using a watch on all keys. If a
+/// node fails, the watch resumes on another endpoint. Confined to one thread.
 final class Changes implements AutoCloseable {
     private static final long QUIET_SECONDS = 1;
 
@@ -24,15 +25,15 @@ final class Changes implements AutoCloseable {
         this.next = revision;
     }
 
-    /// The revision up to which all changes were given.
+    /// Returns the revision up to which all changes have been delivered.
     long reached() {
         return next - 1;
     }
 
-    /// The next changes.
+    /// Waits for the next batch of changes.
     ///
-    /// @return null if none came for a second
-    /// @throws EtcdException also if they have been compacted
+    /// @return the changes, or null if none arrived within a second
+    /// @throws EtcdException if the cluster fails the request, or the changes have been compacted
     @Nullable WatchResponse next() throws IOException, InterruptedException {
         while (true) {
             BlockingClientCall<WatchRequest, WatchResponse> open = stream;
@@ -62,7 +63,7 @@ final class Changes implements AutoCloseable {
 
     private BlockingClientCall<WatchRequest, WatchResponse> open()
             throws IOException, InterruptedException, StatusException {
-        // Fails if no endpoint answers for long, as opening a stream doesn't.
+        // Fails if no endpoint responds for a long time. Opening a stream would not detect that.
         cluster.revision();
         BlockingClientCall<WatchRequest, WatchResponse> opened = cluster.watch();
         stream = opened;

@@ -13,13 +13,14 @@ import java.util.List;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/// Where a cluster is, and who its client is.
+/// The endpoints and client credentials for connecting to the source or target cluster of a
+/// migration.
 ///
-/// @param name for messages
-/// @param endpoints `http` or `https` URLs with a port, at least one
-/// @param ca whom https endpoints are trusted by; null: the system's
-/// @param certificate of the client, with its key; both null if it has none
-/// @param login null if the client has no user
+/// @param name the cluster's name in messages
+/// @param endpoints `http` or `https` URLs with a port; at least one
+/// @param ca the CA file for verifying https endpoints; null for the system's trust store
+/// @param certificate the client certificate; it and `key` are both null if there is none
+/// @param login the user name and password; null if the client does not authenticate as a user
 public record ClusterAddress(
         String name,
         List<URI> endpoints,
@@ -27,7 +28,7 @@ public record ClusterAddress(
         @Nullable Path certificate,
         @Nullable Path key,
         @Nullable Login login) {
-    /// A user and its password.
+    /// The name and password of an etcd user.
     public record Login(String user, String password) {}
 
     List<ManagedChannel> connect() throws IOException {
@@ -37,7 +38,7 @@ public record ClusterAddress(
 
     private SslContext tls() throws IOException {
         try {
-            // The JDK's library takes every kind of key, on both sides.
+            // The JDK's TLS provider accepts every key type, for both client and server.
             SslContextBuilder builder =
                     GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
             if (ca != null) {

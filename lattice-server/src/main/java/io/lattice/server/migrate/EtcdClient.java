@@ -26,23 +26,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Calls a cluster by whichever of its endpoints answers. What may work later, or elsewhere, is tried again for a while, so requests have
-/// to be such that making them twice does no harm. Thread-safe.
+/// A blocking etcd client for migrations that fails over among a cluster's endpoints. It retries
+/// transient failures for a limited time, so requests must be idempotent. Thread-safe.
 final class EtcdClient implements AutoCloseable {
-    /// The first key that there can be, and as an end: behind all keys.
+    /// The smallest possible key. As a range end it means that the range has no upper bound.
     static final ByteString EDGE = ByteString.copyFrom(new byte[] {0});
 
     private static final Metadata.Key<String> TOKEN =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// Has a member that the others don't reach say so, instead of keeping a stream silent.
+    /// The header that makes a member without a leader fail a stream instead of leaving it silent.
     private static final Metadata.Key<String> WITH_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final long CALL_SECONDS = 20;
     private static final long PAUSE_MS = 200;
 
-    /// A wrong address should be told soon; a cluster that has answered before may restart.
+    /// The retry timeout before the first response. It is short so that a wrong address is reported
+    /// quickly. Later retries last longer, because the cluster may be restarting.
     private static final long FIRST_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -53,7 +54,9 @@ final class EtcdClient implements AutoCloseable {
     private volatile boolean reached;
     private volatile @Nullable String token;
 
-    /// @throws IOException if the certificates can't be used
+    /// Creates a client for the given cluster.
+    ///
+    /// @throws IOException if the certificates cannot be used
     EtcdClient(ClusterAddress address) throws IOException {
         this.address = address;
         this.channels = address.connect();
@@ -74,19 +77,20 @@ final class EtcdClient implements AutoCloseable {
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
     }
 
-    /// Opens a stream. If it breaks, [#leave()] has the next one opened elsewhere.
+    /// Opens a watch stream. If it breaks, call [#leave()] to open the next one on another
+    /// endpoint.
     BlockingClientCall<WatchRequest, WatchResponse> watch()
             throws IOException, InterruptedException {
         return call(channel -> WatchGrpc.newBlockingV2Stub(channel).watch());
     }
 
-    /// Opens a stream, as [#watch()].
+    /// Opens a lease keep-alive stream. Failover works as for [#watch()].
     BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> keepAlive()
             throws IOException, InterruptedException {
         return call(channel -> LeaseGrpc.newBlockingV2Stub(channel).leaseKeepAlive());
     }
 
-    /// The newest revision.
+    /// Returns the cluster's current revision.
     long revision() throws IOException, InterruptedException {
         return range(RangeRequest.newBuilder().setKey(EDGE).setCountOnly(true))
                 .getHeader()
@@ -116,7 +120,7 @@ final class EtcdClient implements AutoCloseable {
         }
     }
 
-    /// Goes on with the next endpoint.
+    /// Switches to the next endpoint.
     void leave() {
         leave(current);
     }
@@ -124,7 +128,7 @@ final class EtcdClient implements AutoCloseable {
     private void leave(int left) {
         token = null;
         current = (left + 1) % channels.size();
-        // Else a call would fail at once for as long as gRPC waits after a refused connection.
+        // Otherwise calls would fail immediately during gRPC's backoff after a refused connection.
         channels.get(current).resetConnectBackoff();
     }
 
@@ -157,7 +161,7 @@ final class EtcdClient implements AutoCloseable {
         return switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> true;
             case RESOURCE_EXHAUSTED -> text.contains("too many requests");
-            // Tokens end after a while.
+            // Tokens expire, and the retry authenticates again.
             case UNAUTHENTICATED -> text.contains("invalid auth token");
             case INVALID_ARGUMENT -> text.contains("revision of auth store is old");
             default -> false;

@@ -4,7 +4,8 @@ import io.grpc.Status;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster has refused a request, or none of its endpoints has answered for long.
+/// Thrown during a migration when a cluster rejects a request, or when none of its endpoints
+/// responds before the retry timeout.
 final class EtcdException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -15,7 +16,7 @@ final class EtcdException extends IOException {
         this.status = status;
     }
 
-    /// Whether what was asked for has been compacted.
+    /// Returns whether the requested revision has been compacted.
     boolean isCompacted() {
         return status.getCode() == Status.Code.OUT_OF_RANGE
                 && String.valueOf(status.getDescription()).contains("has been compacted");

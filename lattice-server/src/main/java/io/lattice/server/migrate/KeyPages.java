@@ -9,7 +9,8 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// All keys of a cluster in their order, a page at a time. Belongs to one thread.
+/// Iterates over all keys of a cluster in key order, fetching one page per range request. Confined
+/// to one thread.
 final class KeyPages {
     private static final int PAGE_BYTES = 4 << 20;
     private static final int PAGE_KEYS_FIRST = 16;
@@ -22,13 +23,15 @@ final class KeyPages {
     private long keys = PAGE_KEYS_FIRST;
     private boolean more = true;
 
-    /// @param revision at which keys are read; 0: each page at the newest one
+    /// Creates an iterator that starts at the first key.
+    ///
+    /// @param revision the revision to read at; 0 reads each page at the current revision
     KeyPages(EtcdClient cluster, long revision) {
         this.cluster = cluster;
         this.revision = revision;
     }
 
-    /// The next key; null behind the last one.
+    /// Returns the next key, or null after the last one.
     @Nullable KeyValue next() throws IOException, InterruptedException {
         while (page.isEmpty() && more) {
             readPage();
@@ -49,7 +52,7 @@ final class KeyPages {
         int count = response.getKvsCount();
         if (count > 0) {
             from = response.getKvs(count - 1).getKey().concat(EtcdClient.EDGE);
-            // Of about the same size again, as far as that can be known.
+            // Sizes the next page on the assumption that its entries are about as large as these.
             long fitting = (long) PAGE_BYTES * count / Math.max(1, response.getSerializedSize());
             keys = Math.clamp(fitting, 1, Math.min(PAGE_KEYS_MAX, 4 * keys));
         }

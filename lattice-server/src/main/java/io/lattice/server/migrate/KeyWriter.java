@@ -19,17 +19,22 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// Writes to the new cluster, several changes in one transaction. Each transaction also puts a mark: where the keys come from, which run has
-/// written it, and its number. By its value, a transaction that was sent twice counts once. By its revision, the keys show that somebody
-/// else has put since: then the new cluster is in use, and this one stops. Belongs to one thread.
+/// Writes migrated keys to the target cluster, batching several changes into each transaction.
+///
+/// Each transaction also updates a marker key. Its value names the source cluster, the migration
+/// run and the transaction's sequence number. Comparing that value makes a retried transaction
+/// apply only once. A key with a revision between two marker updates shows that another client has
+/// written. The target is then considered in use, and the migration stops.
+///
+/// Confined to one thread.
 final class KeyWriter {
-    /// The key of the mark.
+    /// The marker key.
     static final ByteString MARK = ByteString.copyFromUtf8("lattice/migrated-from");
 
-    /// etcd allows 128 operations by default, and one is the mark.
+    /// etcd allows 128 operations per transaction by default, and the marker takes one.
     private static final int CHANGES_MAX = 127;
 
-    /// etcd allows 1.5 MiB by default. A larger change goes alone.
+    /// etcd allows 1.5 MiB per request by default. A change above this limit is sent alone.
     private static final int BYTES_MAX = 1 << 20;
 
     private final EtcdClient cluster;
@@ -38,10 +43,10 @@ final class KeyWriter {
     private int waitingBytes;
     private long written;
 
-    /// Of the last transaction.
+    /// The revision of the last transaction.
     private long revision;
 
-    /// A key that is put or deleted.
+    /// A put or delete of one key, to be written to the target cluster.
     record Change(ByteString key, RequestOp operation) {
         static Change put(KeyValue record, long lease) {
             return new Change(
@@ -69,11 +74,11 @@ final class KeyWriter {
         this.run = run;
     }
 
-    /// Begins to write to a cluster.
+    /// Claims the target cluster by writing the marker, and returns a writer for it.
     ///
-    /// @param origin identifies the cluster that the keys come from
-    /// @param overwrite whether it doesn't matter what is there
-    /// @throws IOException if it holds keys that no migration from there has written
+    /// @param origin identifies the source cluster
+    /// @param overwrite whether to proceed regardless of the target's contents
+    /// @throws IOException if the target holds keys that no migration from this source has written
     static KeyWriter open(EtcdClient cluster, String origin, boolean overwrite)
             throws IOException, InterruptedException {
         if (!overwrite) {
@@ -104,9 +109,9 @@ final class KeyWriter {
         }
     }
 
-    /// A key that was put at one of these revisions; null if there is none.
+    /// Returns a key that was last modified in the given revision range, or null if there is none.
     ///
-    /// @param last 0: the newest revision
+    /// @param last the last revision of the range; 0 for the current revision
     private static @Nullable String foreignKey(EtcdClient cluster, long first, long last)
             throws IOException, InterruptedException {
         RangeResponse others =
@@ -127,7 +132,8 @@ final class KeyWriter {
                         .formatted(foreign));
     }
 
-    /// Looks at what was put between two revisions of this run's. If that was somebody else, no later run takes the cluster for its own.
+    /// Fails if another client has put a key in the given revision range. It then also overwrites
+    /// the marker, so that no later run treats the cluster as its own.
     private void requireNoOthers(long first, long last) throws IOException, InterruptedException {
         String foreign = foreignKey(cluster, first, last);
         if (foreign != null) {
@@ -139,7 +145,7 @@ final class KeyWriter {
         }
     }
 
-    /// Whether a mark is of this run.
+    /// Returns whether this run wrote the given marker.
     boolean hasWritten(KeyValue found) {
         return found.getValue().toStringUtf8().startsWith(run + " ");
     }
@@ -148,9 +154,9 @@ final class KeyWriter {
         return ByteString.copyFromUtf8(run + " " + written);
     }
 
-    /// Forgets what was added and not written, since it may be out of date.
+    /// Discards the buffered changes, because they may be out of date.
     ///
-    /// @throws IOException if somebody else has begun to write
+    /// @throws IOException if another client has started writing to the target
     void restart() throws IOException, InterruptedException {
         clear();
         requireNoOthers(revision + 1, 0);
@@ -161,7 +167,7 @@ final class KeyWriter {
         waitingBytes = 0;
     }
 
-    /// Adds changes, which become visible together if a transaction can hold them.
+    /// Buffers changes. They become visible atomically if they fit into one transaction.
     void write(List<Change> together) throws IOException, InterruptedException {
         int bytes = together.stream().mapToInt(KeyWriter::size).sum();
         if (waiting.size() + together.size() > CHANGES_MAX
@@ -182,9 +188,9 @@ final class KeyWriter {
         return change.operation().getSerializedSize();
     }
 
-    /// Writes what was added.
+    /// Writes the buffered changes.
     ///
-    /// @throws IOException if somebody else writes to the cluster, too
+    /// @throws IOException if another client also writes to the target
     void flush() throws IOException, InterruptedException {
         if (waiting.isEmpty()) {
             return;
@@ -219,12 +225,12 @@ final class KeyWriter {
                         ? response.getHeader().getRevision()
                         : revisionOf(after, response.getResponses(0).getResponseRange());
         if (revision > previous + 1) {
-            // Ends of leases are no harm.
+            // Revisions caused by lease expiry are harmless, because they only delete keys.
             requireNoOthers(previous + 1, revision - 1);
         }
     }
 
-    /// Of a transaction whose answer was lost.
+    /// Returns the revision of a transaction that was applied but whose response was lost.
     private static long revisionOf(ByteString mark, RangeResponse found) throws IOException {
         if (found.getKvsCount() == 0 || !found.getKvs(0).getValue().equals(mark)) {
             throw new IOException(

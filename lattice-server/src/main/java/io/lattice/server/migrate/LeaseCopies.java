@@ -20,24 +20,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Holds the old cluster's leases in the new one, under the same ids, for as long as they live there. So their owners keep them alive in the
-/// new cluster as they did in the old one.
+/// Mirrors the source cluster's leases in the target cluster during a migration. Each lease is
+/// granted under the same id, and is renewed for as long as it exists in the source. After
+/// switching clusters, clients can therefore keep their leases alive under the ids that they
+/// already have.
 final class LeaseCopies implements AutoCloseable {
     private static final long POLL_MS = 500;
 
-    /// Renewals that are under way at once.
+    /// The maximum number of renewals in flight.
     private static final int AT_ONCE = 100;
 
     private final EtcdClient from;
     private final EtcdClient to;
 
-    /// When each has to be renewed, by System.nanoTime.
+    /// The next renewal time of each lease, in terms of `System.nanoTime`.
     private final Map<Long, Long> dueNanos = new ConcurrentHashMap<>();
 
     private final Thread renewer =
             Thread.ofPlatform().daemon().name("lattice-leases").unstarted(this::renew);
 
-    /// All that were ever held. One that has to be granted again has ended in the new cluster, and its keys with it.
+    /// All leases ever mirrored. If one has to be granted again, it has expired in the target
+    /// cluster, and its keys were deleted there.
     private final Set<Long> heldOnce = new HashSet<>();
 
     private volatile boolean lost;
@@ -49,9 +52,9 @@ final class LeaseCopies implements AutoCloseable {
         renewer.start();
     }
 
-    /// Has the new cluster hold a lease, too.
+    /// Ensures that a lease exists in the target cluster and is being renewed.
     ///
-    /// @return false if it has ended in the old one
+    /// @return false if the lease has ended in the source cluster
     boolean hold(long id) throws IOException, InterruptedException {
         if (dueNanos.containsKey(id)) {
             return true;
@@ -73,15 +76,16 @@ final class LeaseCopies implements AutoCloseable {
             if (!e.hasCode(Status.Code.FAILED_PRECONDITION)) {
                 throw e;
             }
-            // It is there already.
+            // The lease already exists in the target cluster.
         }
         heldOnce.add(id);
-        // At once: the answer tells how long it lasts here.
+        // Renew immediately, because the response reports the lease's TTL in the target.
         dueNanos.put(id, System.nanoTime());
         return true;
     }
 
-    /// Takes over the leases that have come to be, and lets go of those that have ended.
+    /// Mirrors the leases that have appeared in the source, and stops renewing those that have
+    /// ended.
     void follow() throws IOException, InterruptedException {
         Set<Long> living =
                 from
@@ -97,7 +101,8 @@ final class LeaseCopies implements AutoCloseable {
         }
     }
 
-    /// Whether a lease has ended in the new cluster only, and its keys with it. Asked once for each time.
+    /// Returns whether a lease has ended only in the target cluster, taking its keys with it, and
+    /// clears that flag.
     boolean takeLost() throws IOException {
         IOException failed = failure;
         if (failed != null) {
@@ -132,7 +137,7 @@ final class LeaseCopies implements AutoCloseable {
     }
 
     private void renew(List<Long> due) throws IOException, InterruptedException {
-        // Fails if no endpoint answers for long, as opening a stream doesn't.
+        // Fails if no endpoint responds for a long time. Opening a stream would not detect that.
         to.revision();
         BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream = to.keepAlive();
         try {

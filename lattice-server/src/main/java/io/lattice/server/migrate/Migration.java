@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Makes one cluster equal to another that is in use, and keeps it so. Compares first, and writes only what differs: so it may end at any
-/// time, and begin again. Belongs to one thread.
+/// Copies the keys and leases of a live source cluster into a target cluster, and then keeps the
+/// target synchronized. It compares the clusters first and writes only the differences, so it can
+/// be interrupted and restarted at any time. Confined to one thread.
 public final class Migration implements AutoCloseable {
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();
@@ -34,8 +35,10 @@ public final class Migration implements AutoCloseable {
     private final LeaseCopies leases;
     private long reportedNanos = System.nanoTime();
 
-    /// @param out is told how far it is
-    /// @throws IOException if certificates can't be used
+    /// Creates a migration between two clusters.
+    ///
+    /// @param out receives progress messages
+    /// @throws IOException if the certificates cannot be used
     public Migration(ClusterAddress from, ClusterAddress to, PrintWriter out) throws IOException {
         this.from = new EtcdClient(from);
         this.to = new EtcdClient(to);
@@ -48,14 +51,17 @@ public final class Migration implements AutoCloseable {
         this.leases = new LeaseCopies(this.from, this.to);
     }
 
-    /// Copies all keys and leases, and then each change.
+    /// Copies all keys and leases, and then replicates each change.
     ///
-    /// @param overwrite whether the new cluster may hold keys that no migration from the old one has written: they are lost
-    /// @param once whether to end when all is copied that was there at that time
-    /// @throws IOException if a cluster refuses something, or doesn't answer for long, or if others write to the new one
+    /// @param overwrite whether the target may hold keys that no migration from this source has
+    ///     written; such keys are lost
+    /// @param once whether to return after catching up with the revision that the source had at the
+    ///     end of the initial copy
+    /// @throws IOException if a cluster rejects a request or does not respond for a long time, or
+    ///     if other clients write to the target
     public void run(boolean overwrite, boolean once) throws IOException, InterruptedException {
         long id = from.range(all().setCountOnly(true)).getHeader().getClusterId();
-        // Small clusters that were started alike have the same id.
+        // The id alone is ambiguous: small clusters started with the same options share it.
         String origin = "cluster %x at %s".formatted(id, endpoints);
         KeyWriter writer = KeyWriter.open(to, origin, overwrite);
         requireTwoClusters(writer);
@@ -88,13 +94,13 @@ public final class Migration implements AutoCloseable {
         return RangeRequest.newBuilder().setKey(EtcdClient.EDGE).setRangeEnd(EtcdClient.EDGE);
     }
 
-    /// Makes the new cluster equal to what the old one is now.
+    /// Makes the target cluster equal to the source at its current revision.
     ///
-    /// @return at which revision that is
+    /// @return the source revision that was copied
     private long copy(KeyWriter writer) throws IOException, InterruptedException {
         writer.restart();
-        // Before the new cluster is read: keys of a lease that has ended there are missing then,
-        // and written.
+        // Runs before the target is read, so that the keys of a lease that has expired there show
+        // up as missing and are written again.
         leases.follow();
         var _ = leases.takeLost();
         RangeResponse counted = from.range(all().setCountOnly(true));
@@ -135,7 +141,7 @@ public final class Migration implements AutoCloseable {
         return revision;
     }
 
-    /// Which of two keys comes first; one that isn't there comes last.
+    /// Compares two keys. A null key sorts last.
     private static int order(@Nullable KeyValue left, @Nullable KeyValue right) {
         if (left == null || right == null) {
             return left == null ? 1 : -1;
@@ -143,7 +149,7 @@ public final class Migration implements AutoCloseable {
         return ORDER.compare(left.getKey(), right.getKey());
     }
 
-    /// What makes a key as it should be; null if nothing has to.
+    /// Returns the change that makes a key match the source, or null if none is needed.
     private @Nullable Change difference(KeyValue wanted, @Nullable KeyValue present)
             throws IOException, InterruptedException {
         if (wanted.getKey().equals(KeyWriter.MARK)) {
@@ -157,15 +163,16 @@ public final class Migration implements AutoCloseable {
                 : Change.put(wanted, lease);
     }
 
-    /// A key whose lease has just ended is about to be deleted, and gets none.
+    /// Returns the lease to attach to a key's copy. Returns 0 if the lease has just ended, because
+    /// the key is then about to be deleted.
     private long leaseOf(KeyValue key) throws IOException, InterruptedException {
         long lease = key.getLease();
         return lease != 0 && leases.hold(lease) ? lease : 0;
     }
 
-    /// Copies each change behind a revision.
+    /// Replicates each change after the given revision.
     ///
-    /// @return true if that is all; false if keys have to be compared again
+    /// @return true if the migration is complete; false if all keys must be compared again
     private boolean follow(KeyWriter writer, long copied, boolean once)
             throws IOException, InterruptedException {
         long last = once ? from.revision() : Long.MAX_VALUE;
@@ -201,7 +208,7 @@ public final class Migration implements AutoCloseable {
         return lost;
     }
 
-    /// Changes of one revision are written together.
+    /// Writes events to the target, keeping the changes of one revision together.
     private void write(KeyWriter writer, List<Event> events)
             throws IOException, InterruptedException {
         List<Change> together = new ArrayList<>();
@@ -225,9 +232,9 @@ public final class Migration implements AutoCloseable {
         writer.flush();
     }
 
-    /// Tells how far behind the new cluster is, if that has changed.
+    /// Prints how far the target lags. If it has caught up, prints that once per revision.
     ///
-    /// @return the revision that was told
+    /// @return the revision reported as synchronized, or 0 if the target lags
     private long report(long reached, long told) throws IOException, InterruptedException {
         long behind = Math.max(0, from.revision() - reached);
         if (behind > 0) {

@@ -1,4 +1,5 @@
-/// Copies a running etcd, or Lattice, into another cluster and keeps up with it, by calls that every client may make.
+/// Implements `lattice migrate`, which copies a running etcd or Lattice cluster into another
+/// cluster and then replicates its changes. It uses only the ordinary etcd client API.
 @NullMarked
 package io.lattice.server.migrate;
 
