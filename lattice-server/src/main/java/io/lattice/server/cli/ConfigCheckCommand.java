@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `lattice config check`: says whether `start` would accept a configuration.
+/// Implements `lattice config check`, which reports whether `start` would accept a configuration.
 @Command(
         name = "check",
         description =

@@ -28,7 +28,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `lattice cp apply FILE…`: changes what the control plane has.
+/// Implements `lattice cp apply FILE…`, which updates the control plane's manifest (the description
+/// of tenants and Raft groups) from files. It shows the differences and applies them in one
+/// transaction.
 @Command(
         name = "apply",
         description = {
@@ -38,7 +40,7 @@ import picocli.CommandLine.Spec;
                     + " transaction, and only if nobody else has changed anything since it was read."
         })
 final class CpApplyCommand implements Callable<Integer> {
-    /// etcd's --max-txn-ops, which counts compares and operations each.
+    /// The default of etcd's `--max-txn-ops`, which limits compares and operations separately.
     private static final int OPERATIONS_MAX = 128;
 
     private final Map<String, String> environment;
@@ -125,7 +127,7 @@ final class CpApplyCommand implements Callable<Integer> {
         TreeSet<String> rests = new TreeSet<>(difference.put().keySet());
         rests.addAll(difference.deleted());
         int operations = rests.size();
-        // What is put meanwhile is noticed anyway, but not what is deleted.
+        // Concurrent puts are detected anyway, but concurrent deletes need explicit compares.
         rests.addAll(documents.neededBy(difference.put().keySet()));
         if (Math.max(operations, rests.size() + 1) > OPERATIONS_MAX) {
             throw new IOException(

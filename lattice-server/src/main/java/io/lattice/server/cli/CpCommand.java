@@ -5,7 +5,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `lattice cp`: holds the commands about the control plane's manifests.
+/// Implements `lattice cp`, the parent of the commands that manage the control plane's manifest
+/// (the description of tenants and Raft groups).
 @Command(
         name = "cp",
         description = {

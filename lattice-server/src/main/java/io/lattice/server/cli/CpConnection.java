@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// The options that say where the control plane is: a node's configuration file, or endpoints and files as etcdctl takes them.
+/// The command-line options with which the `lattice cp` commands connect to the control plane. They
+/// name either a node's configuration file, or endpoints and TLS files in the style of etcdctl.
 final class CpConnection {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
@@ -62,10 +63,10 @@ final class CpConnection {
             description = "With https endpoints: the certificate's key.")
     private @Nullable Path key;
 
-    /// A client of the control plane that the options name.
+    /// Opens a client for the control plane that the options name.
     ///
-    /// @throws ConfigException if the configuration file isn't valid
-    /// @throws IOException if the certificates can't be used
+    /// @throws ConfigException if the configuration file is invalid
+    /// @throws IOException if the certificates cannot be used
     ControlPlaneClient open(Map<String, String> environment) throws ConfigException, IOException {
         Logging.errorsOnly();
         Path file = config;
@@ -94,7 +95,7 @@ final class CpConnection {
         return endpoints.stream().map(endpoint -> url(spec, "--endpoints", endpoint)).toList();
     }
 
-    /// An endpoint as etcdctl takes it, with or without a scheme.
+    /// Parses an endpoint as etcdctl does, with or without a scheme.
     static URI url(CommandSpec spec, String option, String endpoint) {
         try {
             URI url = new URI(endpoint.contains("://") ? endpoint : "http://" + endpoint);

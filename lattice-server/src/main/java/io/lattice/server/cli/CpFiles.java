@@ -11,13 +11,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Reads manifest files, and tells what is wrong with them.
+/// Reads manifest files (JSON descriptions of tenants and Raft groups) for the `lattice cp`
+/// commands, and prints the problems found in them.
 final class CpFiles {
     private CpFiles() {}
 
-    /// All files as one.
+    /// Reads the files and combines them into one manifest.
     ///
-    /// @throws IOException if one of them can't be read; the message says which and why
+    /// @throws IOException if a file cannot be read; the message says which and why
     static ManifestFiles read(List<Path> files) throws IOException {
         ManifestFiles manifest = new ManifestFiles();
         for (Path file : files) {

@@ -13,7 +13,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/// `lattice cp show`: prints what the control plane has.
+/// Implements `lattice cp show`, which prints the control plane's current manifest (the description
+/// of tenants and Raft groups).
 @Command(
         name = "show",
         description =

@@ -12,7 +12,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `lattice cp validate FILE…`: says whether files are a good manifest.
+/// Implements `lattice cp validate FILE…`, which checks offline whether files form a valid manifest
+/// (a description of tenants and Raft groups).
 @Command(
         name = "validate",
         description =

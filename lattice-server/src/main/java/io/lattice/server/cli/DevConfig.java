@@ -8,17 +8,18 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/// The configurations that the program writes itself: the single node of `start --dev` and the nodes
-/// of `init --dev`. All of them listen on the loopback interface only.
+/// Generates the TOML configurations for development: the single node of `start --dev` and the
+/// nodes of `init --dev`. All of them listen only on the loopback interface.
 final class DevConfig {
     static final int DEFAULT_BASE_PORT = 2379;
 
-    /// Node i has its client port at base + 10 i, its Raft port next, its metrics port after that.
+    /// The port spacing between nodes. Node i has its client port at base + 10 i, followed by its
+    /// Raft port and its metrics port.
     private static final int PORTS_PER_NODE = 10;
 
     private DevConfig() {}
 
-    /// The ids of the nodes of a cluster: n1, n2, …
+    /// Returns the node ids of a cluster: n1, n2, …
     static List<String> nodeIds(int nodes) {
         return IntStream.rangeClosed(1, nodes).mapToObj(number -> "n" + number).toList();
     }
@@ -27,7 +28,7 @@ final class DevConfig {
         return basePort + PORTS_PER_NODE * index;
     }
 
-    /// Refuses a `--base-port` with which a port of a node would be none.
+    /// Rejects a `--base-port` that would put a node's port outside the valid range.
     static void checkBasePort(CommandSpec spec, int basePort, int nodes) {
         int max = 65_535 - PORTS_PER_NODE * (nodes - 1) - 2;
         if (basePort < 1 || basePort > max) {
@@ -36,7 +37,7 @@ final class DevConfig {
         }
     }
 
-    /// The configuration of `start --dev`.
+    /// Returns the configuration of `start --dev`.
     static String singleNode(int basePort) {
         return """
         [cluster]
@@ -67,10 +68,11 @@ final class DevConfig {
                         || config.telemetry().metricsBind().isLoopback());
     }
 
-    /// The configuration of one node of `init --dev`; its paths are relative to the node's directory.
+    /// Returns the configuration of one node of `init --dev`. Its paths are relative to the node's
+    /// directory.
     ///
-    /// @param nodes how many the cluster has
-    /// @param index of this one, from 0
+    /// @param nodes the number of nodes in the cluster
+    /// @param index the index of this node, starting at 0
     static String node(String cluster, int nodes, int index, int basePort, boolean insecure) {
         int clientPort = clientPort(basePort, index);
         String nodeId = nodeIds(nodes).get(index);

@@ -12,19 +12,20 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// The program `etcd`: a node of Lattice with etcd's options, variables and file. `bin/etcd` runs it.
+/// Implements the `etcd`-compatible program, which runs a Lattice node from etcd's command-line
+/// options, environment variables and configuration file. The script `bin/etcd` invokes it.
 final class EtcdCommand {
-    /// What the program's arguments begin with.
+    /// The first argument, which selects this program.
     static final String NAME = "etcd";
 
-    /// Of the programs that etcd has besides, which are proxies.
+    /// etcd's proxy subcommands, which Lattice does not implement.
     private static final List<String> PROXIES = List.of("gateway", "grpc-proxy");
 
     private EtcdCommand() {}
 
-    /// Does what is asked for.
+    /// Runs the program with etcd's arguments.
     ///
-    /// @return the exit code, which is etcd's
+    /// @return the exit code, which matches etcd's
     static int run(
             List<String> arguments,
             PrintWriter out,
@@ -71,7 +72,8 @@ final class EtcdCommand {
         };
     }
 
-    /// One that joins a cluster learns from the others what it is called.
+    /// The startup hooks of a member started as `etcd`. A joining member learns the cluster's name
+    /// from its peers. Once the member serves, its initial member list is saved.
     private record EtcdMember(InitialMembers members) implements NodeRunner.Program {
         @Override
         public LatticeConfig settle(LatticeConfig config) throws IOException, InterruptedException {
@@ -89,7 +91,7 @@ final class EtcdCommand {
         }
     }
 
-    /// In etcd's form, which programs read.
+    /// Prints the version in etcd's format, which other programs parse.
     private static void printVersion(PrintWriter out) throws IOException {
         VersionCommand.Build build = VersionCommand.build();
         String processor =

@@ -1,8 +1,9 @@
 package io.lattice.server.cli;
 
-/// What a command may do to the process it runs in; a fake stands in for it in tests.
+/// The operations that a command performs on its own process: registering a shutdown hook,
+/// signalling readiness, and halting. Tests substitute a fake.
 interface HostProcess {
-    /// This process.
+    /// The implementation for the real JVM process.
     HostProcess REAL =
             new HostProcess() {
                 @Override
@@ -24,10 +25,10 @@ interface HostProcess {
     /// Runs an action when the process is asked to end: by SIGTERM, SIGINT or `System.exit`.
     void onShutdown(Runnable action);
 
-    /// Tells whoever started the process that it does what it was started for.
+    /// Notifies the service manager that started the process that the node is ready.
     void ready();
 
-    /// Ends the process at once. Called from a shutdown action it decides the exit status, which the
-    /// runtime would otherwise make 128 + the signal's number.
+    /// Ends the process immediately. When called from a shutdown action, it sets the exit status,
+    /// which would otherwise be 128 plus the signal number.
     void halt(int status);
 }

@@ -20,7 +20,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `lattice init --dev DIR`: certificates and configuration files of a cluster on this machine.
+/// Implements `lattice init --dev DIR`, which generates the certificates and configuration files of
+/// a development cluster on this machine.
 @Command(
         name = "init",
         description = {
@@ -97,7 +98,7 @@ final class InitCommand implements Callable<Integer> {
     }
 
     private void writeConfigurations(Path target) throws IOException {
-        // A name of its own, so that nodes of two such clusters never take each other for peers.
+        // A random name, so that nodes of two such clusters never mistake each other for peers.
         byte[] suffix = new byte[4];
         new SecureRandom().nextBytes(suffix);
         String cluster = "dev-" + HexFormat.of().formatHex(suffix);

@@ -24,34 +24,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/// Sets up logging: by default to standard output, for the service manager or container to keep.
+/// Configures Logback for the process. By default the log goes to standard output, where the
+/// service manager or container runtime collects it.
 final class Logging {
     private static final String OWN = "io.lattice";
 
-    /// Logs each frame of HTTP/2 from debug on: passwords and tokens of clients, and what is stored.
+    /// The logger that dumps every HTTP/2 frame at debug level, including passwords, tokens and
+    /// stored data.
     private static final String LOGS_FRAMES = "io.grpc.netty";
 
-    /// Has a warning with a stack trace for each request that a client gets wrong, by making its head too large for example. The
-    /// client is told by itself. Kept here, since Java's logging forgets what nobody holds.
+    /// The logger that warns with a stack trace about every malformed request, such as one with
+    /// oversized headers. The client receives an error anyway. This field keeps the logger alive,
+    /// because `java.util.logging` holds loggers only weakly.
     private static final java.util.logging.Logger CLIENTS_ERRORS =
             java.util.logging.Logger.getLogger("io.grpc.netty.NettyServerHandler");
 
     private Logging() {}
 
-    /// Names the library that logs, before the first logger is made: SLF4J would search all jars for it at each start.
+    /// Selects Logback as the SLF4J provider, which saves a search of all jars at startup. Must be
+    /// called before the first logger is created.
     static void useLogback() {
         System.setProperty(
                 LoggerFactory.PROVIDER_PROPERTY_KEY, LogbackServiceProvider.class.getName());
         System.setProperty("slf4j.internal.verbosity", "WARN");
     }
 
-    /// Replaces whatever logging is set up. Own messages are logged from the configured level; the
-    /// libraries' from warnings, unless the level is debug or trace.
+    /// Replaces the current logging setup. Lattice logs at the configured level. Libraries use the
+    /// same level, except that `info` is raised to `warn` for them.
     static void configure(Telemetry telemetry) {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
         ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-        // First, so that no thread writes what the level holds back.
+        // Set the levels first, so that no thread writes messages below them.
         root.setLevel(libraryLevel(telemetry.logLevel()));
         context.getLogger(OWN).setLevel(level(telemetry.logLevel()));
         if (root.getLevel().toInt() < Level.INFO_INT) {
@@ -69,7 +73,8 @@ final class Logging {
         redirectJavaLogging(telemetry.logLevel());
     }
 
-    /// Holds back what a thread had begun to log while the context was reset: all levels are on then.
+    /// A filter that drops messages below the configured level. A thread may start logging such a
+    /// message during a reset of the Logback context, when all levels are enabled.
     private static final class LateLines extends Filter<ILoggingEvent> {
         @Override
         public FilterReply decide(ILoggingEvent line) {
@@ -106,7 +111,7 @@ final class Logging {
         return console;
     }
 
-    /// For commands that print their results: libraries keep quiet.
+    /// Restricts logging to errors, for commands that print their results.
     static void errorsOnly() {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
@@ -120,7 +125,7 @@ final class Logging {
         redirectJavaLogging(LogLevel.ERROR);
     }
 
-    /// The audit log goes to a file of its own, whatever the level.
+    /// Sends the audit log to its own file, regardless of the log level.
     private static void auditLog(LoggerContext context, LatticeConfig.@Nullable AuditLog audit) {
         ch.qos.logback.classic.Logger logger = context.getLogger(AuditLog.LOGGER);
         logger.setAdditive(false);
@@ -141,7 +146,8 @@ final class Logging {
                         audit.filesMax()));
     }
 
-    /// gRPC logs by java.util.logging. Its level is set there too, so that nothing is built in vain.
+    /// Redirects `java.util.logging`, which gRPC uses, to SLF4J. Also sets its level, so that
+    /// discarded messages are never built.
     private static void redirectJavaLogging(LogLevel level) {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();

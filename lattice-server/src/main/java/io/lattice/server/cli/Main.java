@@ -34,13 +34,13 @@ import picocli.CommandLine.TypeConversionException;
             "Under the name etcd the program takes etcd's options: see etcd --help."
         })
 public final class Main implements Runnable {
-    /// Done.
+    /// The exit code for success.
     static final int DONE = 0;
 
-    /// Failed.
+    /// The exit code for failure.
     static final int FAILED = 1;
 
-    /// Wrong usage or configuration.
+    /// The exit code for wrong usage or an invalid configuration.
     static final int MISUSED = 2;
 
     @Spec private CommandSpec spec;
@@ -59,7 +59,8 @@ public final class Main implements Runnable {
         System.exit(run(out, err, System.getenv(), runner, arguments));
     }
 
-    /// Keys and names from a cluster or a file must not act on the terminal that shows them.
+    /// Returns a writer that escapes control characters, so that keys and names from a cluster or
+    /// file cannot control the terminal.
     private static PrintWriter terminal(OutputStream stream) {
         return new PrintWriter(
                 VisibleText.writer(new OutputStreamWriter(stream, StandardCharsets.UTF_8)), true);
@@ -111,7 +112,7 @@ public final class Main implements Runnable {
         }
     }
 
-    /// What reads command lines, with all commands.
+    /// Builds the picocli parser with all subcommands.
     static CommandLine commandLine(
             PrintWriter out, PrintWriter err, Map<String, String> environment, NodeRunner runner) {
         return new CommandLine(new Main())
@@ -145,7 +146,8 @@ public final class Main implements Runnable {
         throw new ParameterException(spec.commandLine(), "a command is missing");
     }
 
-    /// A variable that is empty makes an empty argument, which is no path but would be taken for the working directory.
+    /// Converts an argument to a path. Rejects a blank argument, typically from an empty shell
+    /// variable, which would otherwise mean the working directory.
     private static Path path(String text) {
         if (text.isBlank()) {
             throw new TypeConversionException("found nothing; allowed a path");
@@ -159,7 +161,7 @@ public final class Main implements Runnable {
         return FAILED;
     }
 
-    /// `lattice config`: holds the commands about configuration files.
+    /// Implements `lattice config`, the parent of the commands for configuration files.
     @Command(
             name = "config",
             description = "Commands about configuration files.",

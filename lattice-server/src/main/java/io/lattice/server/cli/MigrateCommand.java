@@ -15,7 +15,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `lattice migrate --from URL,… --to URL,…`: copies a cluster that is in use into another one.
+/// Implements `lattice migrate --from URL,… --to URL,…`, which copies the keys and leases of a live
+/// cluster into another cluster and keeps them synchronized.
 @Command(
         name = "migrate",
         sortOptions = false,

@@ -8,51 +8,52 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs one node for the life of the process. SIGTERM and SIGINT stop it cleanly and end the process
-/// with status 0, and so does its removal from the cluster; a node that stops by itself otherwise, can't start, or doesn't stop in
-/// time ends it with 1.
+/// Runs one node for the lifetime of the process, and determines the exit status. SIGTERM, SIGINT
+/// or the node's removal from the cluster stops it gracefully with status 0. The status is 1 if the
+/// node fails to start, stops by itself for another reason, or does not stop in time.
 ///
-/// [#run(LatticeConfig, Runnable)] belongs to the main thread; the stop runs on the runtime's shutdown thread.
+/// [#run(LatticeConfig, Program)] runs on the main thread. A stop caused by a signal is driven by
+/// the JVM's shutdown hook thread.
 final class NodeRunner {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRunner.class);
 
-    /// Starts a node.
+    /// A factory that starts a node from a configuration.
     interface Starter {
-        /// Returns when the node serves.
+        /// Starts a node and returns once it serves clients.
         ///
-        /// @throws Exception if it can't start; nothing of it is left running
+        /// @throws Exception if the node cannot start; no part of it is left running
         Node start(LatticeConfig config) throws Exception;
     }
 
-    /// A node that was started.
+    /// A handle to a started node, for stopping it or waiting until it stops.
     interface Node {
-        /// Waits until the node has stopped, for whatever reason.
+        /// Waits until the node has stopped, for any reason.
         ///
-        /// @return whether it was told to by others, who have no use for it any more
+        /// @return whether the node stopped because it was removed from the cluster
         boolean awaitStopped() throws InterruptedException;
 
         /// Stops the node and returns when it has stopped.
         void stop();
     }
 
-    /// What a program does besides.
+    /// Optional hooks with which a program adds steps before and after the node starts.
     interface Program {
-        /// The configuration to start with, where the given one was no more than a first guess.
+        /// Returns the final configuration to start with, when the given one is only provisional.
         default LatticeConfig settle(LatticeConfig config)
                 throws IOException, InterruptedException {
             return config;
         }
 
-        /// The node serves.
+        /// Runs once the node serves clients.
         default void serving(LatticeConfig config) {}
     }
 
     private enum Phase {
-        /// Starting or running.
+        /// The node is starting or running.
         ACTIVE,
-        /// A signal came and the shutdown thread stops the node.
+        /// A signal has arrived, and the shutdown thread is stopping the node.
         STOPPING,
-        /// The main thread is done; a shutdown after that is its own exit.
+        /// The main thread has finished. A later shutdown is its normal exit.
         OVER
     }
 
@@ -66,14 +67,15 @@ final class NodeRunner {
         this.process = process;
     }
 
-    /// The same with nothing else to do.
+    /// Runs the node without additional hooks.
     int run(LatticeConfig config) throws InterruptedException {
         return run(config, new Program() {});
     }
 
     /// Starts the node and waits until it has stopped.
     ///
-    /// @return the exit code; after a signal the process ends before that
+    /// @return the exit code; after a signal, the shutdown hook ends the process with its own
+    ///     status
     int run(LatticeConfig config, Program program) throws InterruptedException {
         process.onShutdown(() -> shutdown(config.admin().shutdownTimeout()));
         try {
@@ -92,7 +94,7 @@ final class NodeRunner {
         } catch (InterruptedException e) {
             throw e;
         } catch (IOException e) {
-            // A port, a directory or a file: what the message says is all that an operator needs.
+            // A problem with a port, directory or file. The operator needs only the message.
             LOG.error("node {} can't start: {}", config.cluster().nodeId(), describe(e));
             LOG.debug("the failure in full", e);
         } catch (Exception e) {
@@ -103,8 +105,8 @@ final class NodeRunner {
         return Main.FAILED;
     }
 
-    /// Stops what is running. Before the node serves there is nothing to stop cleanly: its data is as
-    /// safe as after a crash, and nothing has been acknowledged.
+    /// Stops the node and ends the process. A node that does not serve yet needs no graceful stop:
+    /// its data is as safe as after a crash, and it has acknowledged nothing.
     private void shutdown(Duration timeout) {
         if (!phase.compareAndSet(Phase.ACTIVE, Phase.STOPPING)) {
             return;
@@ -119,7 +121,7 @@ final class NodeRunner {
         process.halt(stop(running, timeout) ? Main.DONE : Main.FAILED);
     }
 
-    /// The messages of a failure and of its causes, each once.
+    /// Returns the messages of a failure and its causes, without repetitions.
     private static String describe(Throwable failure) {
         StringBuilder text = new StringBuilder(describeAlone(failure));
         for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
@@ -131,7 +133,8 @@ final class NodeRunner {
         return text.toString();
     }
 
-    /// Most exceptions need their name to be understood.
+    /// Describes one exception. Includes its class name unless it is a plain `IOException`, because
+    /// most messages are unclear without it.
     private static String describeAlone(Throwable failure) {
         String message = failure.getMessage();
         return failure.getClass() == IOException.class && message != null

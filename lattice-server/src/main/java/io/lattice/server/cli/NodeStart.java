@@ -17,17 +17,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What `lattice start` does once its arguments are known.
+/// Runs `lattice start` once its arguments are known: sets up logging, forces a new cluster if
+/// requested, and runs the node.
 ///
-/// Services and containers run `lattice start --config FILE`. That is understood here: to load the library that reads all other
-/// command lines takes a fifth of the processor time of a start.
+/// This class also recognizes `lattice start --config FILE`, the form that services and containers
+/// use, without picocli. Loading that parser takes a fifth of the CPU time of a start.
 final class NodeStart {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStart.class);
 
     private NodeStart() {}
 
-    /// The configuration's file if the arguments are `start --config FILE` and no more; else null. To the library `@` begins a file of
-    /// arguments, and it tells what is no path.
+    /// Returns the configuration file if the arguments are exactly `start --config FILE`, or else
+    /// null. Leaves to picocli an argument file (`@` prefix) and the reporting of an invalid path.
     static @Nullable Path file(String... arguments) {
         boolean plain =
                 arguments.length == 3
@@ -43,7 +44,7 @@ final class NodeStart {
         }
     }
 
-    /// Runs the node of a file until it stops.
+    /// Runs a node from a configuration file until it stops.
     ///
     /// @return the exit code
     static int run(Path file, PrintWriter err, Map<String, String> environment, NodeRunner runner)
@@ -58,7 +59,8 @@ final class NodeStart {
         return run(config, List.of(), false, runner);
     }
 
-    /// Puts what `lattice snapshot restore` made in a node's directory into the one for data in it, `data`.
+    /// Moves the output of `lattice snapshot restore` from a node's directory into its `data`
+    /// subdirectory.
     static void takeRestored(Path directory) throws IOException {
         Path restored = directory.resolve(RestoredState.FOLDER);
         if (Files.exists(restored)) {
@@ -68,7 +70,7 @@ final class NodeStart {
         }
     }
 
-    /// The same with nothing to do besides.
+    /// Runs a node without additional hooks until it stops.
     static int run(
             LatticeConfig config, List<String> notices, boolean forceNewCluster, NodeRunner runner)
             throws InterruptedException, IOException {
@@ -77,8 +79,8 @@ final class NodeStart {
 
     /// Runs a node until it stops.
     ///
-    /// @param notices what the log should say besides
-    /// @param forceNewCluster whether to make a new cluster of this node alone first
+    /// @param notices additional warnings to log
+    /// @param forceNewCluster whether to first force a new cluster with only this node
     /// @return the exit code
     static int run(
             LatticeConfig config,

@@ -14,8 +14,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/// What etcd's `snapshot restore` is told of the new cluster. As etcd, `bin/etcd` begins with that whatever its own options say;
-/// `lattice start` has it from its configuration.
+/// The etcdutl-compatible options of `snapshot restore` that describe the restored cluster, such as
+/// `--name` and `--initial-cluster`. Like etcd, `bin/etcd` starts with the members given here,
+/// regardless of its own options. `lattice start` takes the members from its configuration instead.
 final class RestoredMemberOptions {
     private static final String IN_CONFIGURATION = " (for bin/etcd; lattice start has ";
 
@@ -50,12 +51,12 @@ final class RestoredMemberOptions {
             description = "Of no use here: nothing is mapped to memory.")
     private long memoryMapBytes;
 
-    /// What etcdutl calls the data directory of a member.
+    /// Returns etcdutl's default data directory for the member, `NAME.etcd`.
     Path dataDirectory() {
         return Path.of((name == null ? "default" : name) + ".etcd");
     }
 
-    /// Leaves the members with a store that has been restored for them.
+    /// Saves the member list and token next to the restored store.
     void leaveBeside(Path database) throws IOException {
         if (cluster != null) {
             InitialMembers.leave(
@@ -67,7 +68,7 @@ final class RestoredMemberOptions {
         return Arrays.stream(cluster.split(",")).map(String::strip).toList();
     }
 
-    /// Refuses contradictions.
+    /// Rejects invalid or contradictory options.
     void check(CommandSpec spec) {
         if (token != null && token.isBlank()) {
             throw new ParameterException(

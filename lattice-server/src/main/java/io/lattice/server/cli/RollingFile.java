@@ -10,13 +10,16 @@ import ch.qos.logback.core.util.Duration;
 import ch.qos.logback.core.util.FileSize;
 import java.nio.file.Path;
 
-/// A file that a log is appended to. Once it is full it gets the name `FILE.1`, the one before it `FILE.2`, and so on.
+/// Creates Logback appenders that rotate a log file by size. A full file is renamed to `FILE.1`,
+/// the previous one to `FILE.2`, and so on.
 final class RollingFile {
     private static final long SIZE_CHECK_MS = 100;
 
     private RollingFile() {}
 
-    /// @param filesMax full ones that are kept
+    /// Creates and starts an appender.
+    ///
+    /// @param filesMax the number of rotated files to keep
     static RollingFileAppender<ILoggingEvent> open(
             LoggerContext context,
             String name,
@@ -39,7 +42,7 @@ final class RollingFile {
         SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
         size.setContext(context);
         size.setMaxFileSize(new FileSize(bytesMax));
-        // By default it looks once a minute, in which a busy node writes far more.
+        // By default Logback checks the size once a minute, and a busy node would far exceed it.
         size.setCheckIncrement(Duration.buildByMilliseconds(SIZE_CHECK_MS));
         size.start();
         file.setRollingPolicy(older);

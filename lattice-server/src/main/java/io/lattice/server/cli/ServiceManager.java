@@ -13,18 +13,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Tells systemd that a service of `Type=notify` is ready. Java's own sockets can't: it takes datagrams on a Unix socket.
+/// Notifies systemd that a service of `Type=notify` is ready. It uses Netty's epoll transport,
+/// because the notification is a datagram on a Unix socket, which the JDK's sockets do not support.
 final class ServiceManager {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceManager.class);
 
     private ServiceManager() {}
 
-    /// @param socket what the variable NOTIFY_SOCKET says; null or empty: nobody wants to know
+    /// Sends the readiness notification.
+    ///
+    /// @param socket the value of `NOTIFY_SOCKET`; if null or empty, nothing is sent
     static void tellReady(@Nullable String socket) {
         if (socket == null || socket.isEmpty()) {
             return;
         }
-        // Linux has sockets without a file, which systemd writes with an @.
+        // systemd writes the name of a Linux abstract socket with a leading @.
         String path = socket.startsWith("@") ? '\0' + socket.substring(1) : socket;
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         try {

@@ -5,7 +5,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `lattice snapshot`: holds the commands about snapshots in files.
+/// Implements `lattice snapshot`, the parent of the commands for snapshot files.
 @Command(
         name = "snapshot",
         description = {

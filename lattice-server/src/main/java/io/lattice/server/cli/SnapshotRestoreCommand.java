@@ -21,7 +21,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `lattice snapshot restore FILE --data-dir DIR`: makes the data directory that a node of a new cluster begins with.
+/// Implements `lattice snapshot restore FILE --data-dir DIR`, which creates from a snapshot the
+/// data directory for one node of a new cluster.
 @Command(
         name = "restore",
         description = {

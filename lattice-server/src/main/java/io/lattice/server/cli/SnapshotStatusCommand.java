@@ -12,7 +12,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `lattice snapshot status FILE`: reads a snapshot from end to end, and prints what etcdutl prints.
+/// Implements `lattice snapshot status FILE`, which reads and checks a whole snapshot file and
+/// prints the same summary as etcdutl.
 @Command(
         name = "status",
         description = {
@@ -27,7 +28,7 @@ final class SnapshotStatusCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", description = "The snapshot.")
     private Path path = Path.of("");
 
-    /// How to print.
+    /// The output format of `snapshot status`.
     enum Format {
         SIMPLE,
         JSON
@@ -70,7 +71,8 @@ final class SnapshotStatusCommand implements Callable<Integer> {
         return Main.DONE;
     }
 
-    /// In units of 1,000, with two digits at least.
+    /// Formats a byte count in powers of 1,000, with one decimal place below 10 kB, 10 MB and so
+    /// on.
     static String size(long bytes) {
         double value = bytes;
         int unit = 0;

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// `lattice start`: runs a node until it is told to stop.
+/// Implements `lattice start`, which runs a node until a signal stops it.
 @Command(
         name = "start",
         description = {
@@ -63,7 +63,7 @@ final class StartCommand implements Callable<Integer> {
                             + " Once; not for a unit file.")
     private boolean forceNewCluster;
 
-    /// Where the configuration comes from.
+    /// The mutually exclusive options that select the configuration: `--config` or `--dev`.
     private static final class Source {
         @Option(names = "--config", paramLabel = "FILE", description = "The configuration file.")
         private @Nullable Path file;

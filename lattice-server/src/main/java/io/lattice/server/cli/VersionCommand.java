@@ -10,15 +10,16 @@ import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/// `lattice version`: what was built from what, and what it runs on.
+/// Implements `lattice version`, which prints Lattice's version and commit, the etcd API version,
+/// and the Java version.
 @Command(
         name = "version",
         description = "Print the versions of Lattice, of the etcd API it serves, and of Java.")
 final class VersionCommand implements Callable<Integer>, IVersionProvider {
-    /// Written by the build.
+    /// The resource that the build generates.
     private static final String BUILD_PROPERTIES = "build.properties";
 
-    /// The release of etcd whose behaviour Lattice has.
+    /// The etcd release whose behaviour Lattice implements.
     static final String ETCD_API = "3.7.3";
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -32,7 +33,7 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
         return Main.DONE;
     }
 
-    /// The lines that this command and the option `--version` print.
+    /// Returns the lines that this command and the option `--version` print.
     @Override
     public String[] getVersion() throws IOException {
         Build build = build();
@@ -44,10 +45,10 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
         };
     }
 
-    /// What the program was built from.
+    /// The version and Git commit from which the program was built.
     record Build(String version, String commit) {}
 
-    /// What the build wrote down.
+    /// Reads the version and commit that the build recorded.
     static Build build() throws IOException {
         Properties build = new Properties();
         try (InputStream in = VersionCommand.class.getResourceAsStream(BUILD_PROPERTIES)) {

@@ -1,7 +1,9 @@
-/// The program `lattice`: its commands, its exit codes (0 done, 1 failed, 2 wrong usage or
-/// configuration), its logging, and how the process ends. Commands run on the main thread; a stop
-/// signal runs on the runtime's shutdown thread. Nothing here knows Raft, gRPC or the store: `start`
-/// hands a valid configuration to [io.lattice.server.node.LatticeNode].
+/// The `lattice` command-line program: its commands, logging setup, process shutdown and exit codes
+/// (0 for success, 1 for failure, 2 for wrong usage or configuration).
+///
+/// Commands run on the main thread, and a stop signal is handled on the JVM's shutdown thread. This
+/// package does not set up Raft, gRPC or the store. The `start` command passes a valid
+/// configuration to [io.lattice.server.node.LatticeNode], which does.
 @NullMarked
 package io.lattice.server.cli;
 
