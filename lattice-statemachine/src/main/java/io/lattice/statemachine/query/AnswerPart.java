@@ -9,15 +9,18 @@ import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import java.util.List;
 
-/// A part of a [LongAnswer], in whichever form it is sent. A response is its start, any number of key-values or, in a transaction's, of
-/// responses, and its end.
+/// One part of a [LongAnswer], a large response that is streamed, independent of the wire format.
+///
+/// A response consists of a start, any number of key-value parts, and an end. A transaction's
+/// response has nested responses in place of the key-value parts.
 public sealed interface AnswerPart {
-    /// A response begins.
+    /// Marks the start of a response.
     ///
-    /// @param head has the fields that come before key-values and responses
-    /// @param bytes that the whole response takes in protobuf's encoding
+    /// @param head a message with the fields that precede the key-values and nested responses
+    /// @param bytes the size of the whole response in protobuf encoding
     record Start(Message head, long bytes) implements AnswerPart {
-        /// The field of a [ResponseOp] that it belongs to in a transaction's response.
+        /// Returns the number of the [ResponseOp] field that holds this response when it is nested
+        /// in a transaction's response.
         public int field() {
             return switch (head) {
                 case RangeResponse _ -> ResponseOp.RESPONSE_RANGE_FIELD_NUMBER;
@@ -29,13 +32,13 @@ public sealed interface AnswerPart {
         }
     }
 
-    /// The next key-values of the response, at least one.
+    /// Carries the next key-values of the response, at least one.
     ///
-    /// @param deleted whether they are what a deletion took
+    /// @param deleted whether these are the previous key-values of a DeleteRange response
     record KeyValues(List<KeyValue> keyValues, boolean deleted) implements AnswerPart {}
 
-    /// The response that began last ends.
+    /// Marks the end of the innermost open response.
     ///
-    /// @param rest has the fields that come after key-values and responses
+    /// @param rest a message with the fields that follow the key-values and nested responses
     record End(Message rest) implements AnswerPart {}
 }

@@ -22,20 +22,26 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Makes the answer to a write that was applied without one, by going through it again. Gives what applying would have answered.
+/// Reconstructs the response to a write that was applied without building one, because the response
+/// was too large. It replays the write read-only against the MVCC history. The result is the
+/// response that applying the write would have produced.
 final class AppliedAnswer {
     private final PastTxn txn;
     private final long sortBytes;
 
-    /// @param sortBytes heap that a sort may take
+    /// Creates an instance that replays the write through `txn`.
+    ///
+    /// @param sortBytes the heap that one sort may use
     private AppliedAnswer(PastTxn txn, long sortBytes) {
         this.txn = txn;
         this.sortBytes = sortBytes;
     }
 
+    /// Returns the response to an applied command.
+    ///
     /// @param before the newest revision before the write
-    /// @param headers makes the response's own header; those inside hold revisions only
-    /// @param sortBytesMax heap that sorts may take, all ranges together
+    /// @param headers creates the top-level header; nested headers contain only revisions
+    /// @param sortBytesMax the heap that the sorts of all ranges may use together
     static LongAnswer of(
             KeyReader reader,
             Command command,
@@ -69,7 +75,7 @@ final class AppliedAnswer {
         return sorts;
     }
 
-    /// A compaction may have come since.
+    /// Throws if the revision has been compacted since the write was applied.
     private static void requireThere(KeyReader reader, long revision) {
         if (revision < reader.compactRevision()) {
             throw new RefusalException(Refusal.ANSWER_LOST);

@@ -12,12 +12,14 @@ import java.util.OptionalInt;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Hashes what replicas store, part by part, to find out whether it is the same. Reading goes on from where it is, so a part
-/// costs in proportion to its size; [KeyspaceHash], which equals etcd's, reads everything.
+/// Hashes a replica's stored data one bounded part at a time, so that replicas can be compared for
+/// divergence. Hashing a part reads only that part, so the cost is proportional to its size. In
+/// contrast, [KeyspaceHash], which matches etcd's HashKV, reads all data.
 ///
-/// Of the changes at or below the compact revision, those are there on every replica that a compaction leaves: puts that live
-/// there. One that hasn't finished its compaction has more. An exact hash leaves them out, which takes a look-up for each
-/// such change.
+/// At or below the compact revision, replicas may legitimately differ. Every replica has the
+/// changes that survive compaction: the puts that are live at the compact revision. A replica that
+/// has not finished compacting has other changes too. An *exact* hash skips those, at the cost of
+/// one lookup for each change at or below the compact revision.
 public final class DataHash {
     private static final ByteString TO_THE_END = ByteString.copyFrom(new byte[1]);
 
@@ -30,7 +32,7 @@ public final class DataHash {
     private int records;
     private long bytes;
 
-    /// Where it ended because it was full.
+    /// The key at which hashing stopped because a limit was reached.
     private @Nullable ByteString endKey;
 
     private long endChange;
@@ -43,16 +45,20 @@ public final class DataHash {
         this.bytesMax = bytesMax;
     }
 
-    /// A hash.
+    /// The hash of one part of the data, and where to continue.
     ///
-    /// @param part what it is of: what was asked for, or the beginning of it
-    /// @param rest what comes next, null if that was all. All changes up to now follow the last key
+    /// @param part the part that was hashed: the requested part, or a prefix of it
+    /// @param rest the part to hash next, or null if nothing is left. The last key is followed by
+    ///     all changes up to the hashed revision
     public record Hashed(DataPart part, @Nullable DataPart rest, int hash) {}
 
-    /// Hashes a part whole; nothing if that exceeds the bounds, or if users and roles have another auth revision. What is little where a compaction is done may be any number of changes
-    /// where it isn't.
+    /// Hashes a whole part. Returns empty if the part exceeds the limits, or if the users and roles
+    /// are at another auth revision than the part names. The limits are needed because a part that
+    /// is small on a replica that has finished compacting can have any number of changes on one
+    /// that has not.
     ///
-    /// @param revision not above that of the view, and not compacted there
+    /// @param revision the revision to hash at; it must be neither newer than the view (the
+    ///     snapshot being read) nor compacted in it
     public static OptionalInt of(
             ReadView view,
             int keyspace,
@@ -65,8 +71,8 @@ public final class DataHash {
         return hashed.part().equals(part) ? OptionalInt.of(hashed.hash()) : OptionalInt.empty();
     }
 
-    /// Hashes as much of the beginning of a part as is within bounds, but at least one record, a revision's changes together, and all users
-    /// and roles.
+    /// Hashes the longest prefix of a part that fits the limits. The prefix has at least one
+    /// record. The changes of one revision are never split, and neither are the users and roles.
     ///
     /// @param revision as in [#of]
     public static Hashed beginning(

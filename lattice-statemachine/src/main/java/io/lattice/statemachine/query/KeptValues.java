@@ -10,15 +10,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// The values that a transaction writes again without having them in its request, by `ignore_value`. It is applied whole, by all nodes
-/// and after a crash anew, so what it writes has to fit into their memory: a small request could end them for good.
+/// Checks the total size of the stored values that a transaction rewrites through puts with
+/// `ignore_value`.
+///
+/// These values are not in the request, so a small request can write a lot of data. Every node
+/// applies a transaction as a whole, and applies it again after a crash. A transaction whose writes
+/// do not fit in memory could therefore take all nodes down permanently.
 public final class KeptValues {
-    /// For all of them together, on either way of the transaction.
+    /// Limit on the total size of the rewritten values, counting both branches of the transaction.
     private static final long BYTES_MAX = 16 << 20;
 
     private final Set<ByteString> keys = new HashSet<>();
 
-    /// Looks which keys those are.
+    /// Collects the keys that the transaction puts with `ignore_value`.
     public KeptValues(TxnRequest request) {
         add(request.getSuccessList());
         add(request.getFailureList());
@@ -35,14 +39,14 @@ public final class KeptValues {
         }
     }
 
-    /// Whether they fit however large they are.
+    /// Returns whether there are so few values that they fit the limit even at the maximum size.
     ///
-    /// @param valueBytesMax of the largest value
+    /// @param valueBytesMax the maximum size of a value
     public boolean areFew(int valueBytesMax) {
         return keys.size() * (long) valueBytesMax <= BYTES_MAX;
     }
 
-    /// Whether they fit as they are now. May wait for a disk.
+    /// Returns whether the values, as currently stored, fit the limit. May block on disk I/O.
     public boolean fit(ReadView view, int keyspace) {
         KeyReader reader = view.keyspace(keyspace);
         long bytes = 0;

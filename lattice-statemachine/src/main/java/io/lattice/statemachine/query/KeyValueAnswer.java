@@ -8,7 +8,7 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The answer to a Range, a Put or a DeleteRange.
+/// A response to a Range, Put or DeleteRange request that is produced in parts for streaming.
 final class KeyValueAnswer implements LongAnswer {
     private final AnswerPart.Start start;
     private final @Nullable RangeSource keyValues;
@@ -16,7 +16,9 @@ final class KeyValueAnswer implements LongAnswer {
     private boolean begun;
     private boolean over;
 
-    /// @param rest made twice: for its size, and when it is sent
+    /// Creates a response from its leading fields, key-values and trailing fields.
+    ///
+    /// @param rest supplies the trailing fields; called twice, to compute the size and to send them
     private KeyValueAnswer(
             Message head, @Nullable RangeSource keyValues, Supplier<? extends Message> rest) {
         this.keyValues = keyValues;
@@ -40,13 +42,17 @@ final class KeyValueAnswer implements LongAnswer {
                                 .build());
     }
 
-    /// @param previous makes what has the previous record only
+    /// Returns a Put response.
+    ///
+    /// @param previous supplies a message that contains only the previous key-value
     static KeyValueAnswer ofPut(ResponseHeader header, Supplier<PutResponse> previous) {
         return new KeyValueAnswer(
                 PutResponse.newBuilder().setHeader(header).build(), null, previous);
     }
 
-    /// @param previous what was deleted; null if nobody wants to know
+    /// Returns a DeleteRange response.
+    ///
+    /// @param previous the deleted key-values, or null if the client did not request them
     static KeyValueAnswer ofDeletion(
             ResponseHeader header, long deleted, @Nullable RangeSource previous) {
         return new KeyValueAnswer(

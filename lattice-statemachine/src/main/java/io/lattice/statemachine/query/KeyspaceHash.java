@@ -14,12 +14,17 @@ import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// etcd's HashKV, byte for byte: the CRC-32C of "key", then of every record up to the revision in revision order, each as etcd
-/// stores it: an 18-byte or 17-byte revision key (main, '_', sub, 't' on a tombstone) and the marshalled KeyValue.
+/// Computes etcd's HashKV for one keyspace (one tenant's key-value store), with exactly etcd's
+/// result.
 ///
-/// Of the records at or below the compact revision those count that are live at the hashed revision; if no key lives there,
-/// those that were live at the compact revision, which is what a finished compaction leaves in etcd. A tombstone exactly at the
-/// compact revision never counts.
+/// The hash is the CRC-32C of "key", followed by every record up to the hashed revision, in
+/// revision order. Each record is encoded as etcd stores it: an 18-byte or 17-byte revision key
+/// (main, '_', sub, 't' on a tombstone) and the marshalled KeyValue.
+///
+/// A record at or below the compact revision is included only if it is live at the hashed revision.
+/// If no key is live at the hashed revision, the records that were live at the compact revision are
+/// included instead, because a finished compaction leaves those in etcd. A tombstone exactly at the
+/// compact revision is never included.
 final class KeyspaceHash {
     private static final int KEY_BYTES = 17;
     private static final int SUB_AT = 9;
@@ -28,7 +33,7 @@ final class KeyspaceHash {
     private final KeyReader reader;
     private final long compactRevision;
 
-    /// Records at or below the compact revision count if they live at this revision.
+    /// Records at or below the compact revision are hashed only if they are live at this revision.
     private final long liveAt;
 
     private final BooleanSupplier stopped;
@@ -64,7 +69,7 @@ final class KeyspaceHash {
 
     private static boolean anyKeyLives(KeyReader reader, long revision) {
         if (revision <= 0) {
-            // Before the first write, and not to be looked up once that is compacted away.
+            // This revision precedes the first write, and must not be read once it is compacted.
             return false;
         }
         boolean[] any = {false};

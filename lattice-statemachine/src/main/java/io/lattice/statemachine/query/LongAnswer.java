@@ -3,20 +3,21 @@ package io.lattice.statemachine.query;
 import com.google.protobuf.CodedOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/// An answer that is too large to be held: its length is known, and its parts are made as they are asked for, from a view that
-/// stays open. Used by one thread at a time.
+/// A response that is too large to hold in memory and is therefore produced in parts, on demand.
+/// Its total size is known in advance. The parts are read from a view (a consistent snapshot of the
+/// store) that must stay open until the last part. Used by one thread at a time.
 public interface LongAnswer {
-    /// What the whole answer takes in protobuf's encoding.
+    /// Returns the size of the whole response in protobuf encoding.
     long bytes();
 
-    /// The next part, null at the end.
+    /// Returns the next part, or null after the last one.
     ///
-    /// @param bytesMax that key-values aim at; a larger one comes alone
+    /// @param bytesMax the target size of a part with key-values; a larger key-value is not split
     @Nullable AnswerPart next(long bytesMax);
 
-    /// What a message takes as a field of another one, in protobuf's encoding.
+    /// Returns the size of a message in protobuf encoding when it is a field of another message.
     ///
-    /// @param bytes that the message takes by itself
+    /// @param bytes the size of the message on its own
     static long bytesInside(int field, long bytes) {
         return CodedOutputStream.computeTagSize(field)
                 + CodedOutputStream.computeUInt64SizeNoTag(bytes)

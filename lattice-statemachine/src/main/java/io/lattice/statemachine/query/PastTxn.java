@@ -12,8 +12,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A `WriteTxn` that was committed, gone through once more to see what its steps saw. Reads the state before it from the history and
-/// changes nothing. It holds what was put, if the request has that too, and ranges for what was deleted. Used by one thread at a time.
+/// Replays a committed `WriteTxn` read-only, to reconstruct the state that each of its operations
+/// saw.
+///
+/// The state before the transaction is read from the MVCC history. The replayed writes are overlaid
+/// in memory: a put keeps its value only if the request contains that value, and a deletion is kept
+/// as a key range. Used by one thread at a time.
 final class PastTxn {
     private final KeyReader reader;
     private final long before;
@@ -22,27 +26,32 @@ final class PastTxn {
     private int steps;
     private boolean changed;
 
-    /// Of several puts of a key in one transaction etcd refuses all.
+    /// A replayed put. There is at most one per key, because etcd rejects a transaction that puts a
+    /// key twice.
     ///
-    /// @param record its header only if the key keeps the value that it had before the transaction
+    /// @param record the written record; only its header if the key keeps the value that it had
+    ///     before the transaction
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Put(int step, byte[] record, boolean keepsValue) {}
 
     private record Deletion(int step, KeyRange range) {}
 
-    /// @param reader of a later state
-    /// @param before the keyspace's newest revision before the transaction, not compacted
+    /// Starts a replay.
+    ///
+    /// @param reader reads a state later than the transaction
+    /// @param before the newest revision before the transaction; must not be compacted
     PastTxn(KeyReader reader, long before) {
         this.reader = reader;
         this.before = before;
     }
 
-    /// What the next step sees; that stays so whatever comes after it.
+    /// Returns a reader of the state that the next operation sees. Later operations do not affect
+    /// it.
     KeyReader now() {
         return new Moment(steps, changed ? before + 1 : before);
     }
 
-    /// See `WriteTxn.put`.
+    /// Replays `WriteTxn.put`.
     void put(byte[] key, ByteString value, long lease) {
         byte[] old = get(key);
         put(
@@ -58,7 +67,7 @@ final class PastTxn {
                 false);
     }
 
-    /// See `WriteTxn.putUnchangedValue`.
+    /// Replays `WriteTxn.putUnchangedValue`.
     void putUnchangedValue(byte[] key, long lease) {
         byte[] old = get(key);
         if (old == null) {
@@ -80,7 +89,7 @@ final class PastTxn {
         return now.get(key, now.revision());
     }
 
-    /// The sub-revision is seen by nobody.
+    /// Returns the transaction's revision. The sub-revision is 0, because no response exposes it.
     private Revision at() {
         return new Revision(before + 1, 0);
     }
@@ -102,15 +111,15 @@ final class PastTxn {
                 RecordCodec.lease(put.record));
     }
 
-    /// See `WriteTxn.delete`.
+    /// Replays `WriteTxn.delete`.
     ///
-    /// @param count of the keys in the range
+    /// @param count the number of keys in the range
     void delete(KeyRange range, long count) {
         deletions.add(new Deletion(steps++, range));
         changed |= count > 0;
     }
 
-    /// The state between two steps.
+    /// Reads the state between two operations of the replayed transaction.
     private final class Moment implements KeyReader {
         private final int step;
         private final long revision;
@@ -196,7 +205,8 @@ final class PastTxn {
             }
         }
 
-        /// Hands on what was put from one key to below another one; false if the sink had enough.
+        /// Passes the keys put in `[from, to)` to the sink. Returns false if the sink stopped the
+        /// scan.
         private boolean scanPuts(byte[] from, byte[] to, KeyReader.Sink sink) {
             for (byte[] key : puts.subMap(from, true, to, false).keySet()) {
                 byte[] record = putOf(key) == null ? null : get(key, revision);

@@ -27,40 +27,49 @@ import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Answers read requests from one view. The caller has checked them with [RequestChecks] and keeps the view open until the
-/// answer, or the last chunk, is there.
+/// Executes read requests (Range, RangeStream, read-only Txn, HashKV and Hash) against one view,
+/// which is a consistent snapshot of the store. Each request addresses one keyspace, that is, one
+/// tenant's key-value store.
+///
+/// The calling code must validate requests with [RequestChecks] first. It must keep the view open
+/// until the response, or its last chunk, has been produced.
 public final class QueryExecutor {
     private final ReadView view;
     private final ResponseHeaders headers;
     private final Caller caller;
 
-    /// Reads from `view`, which the caller closes, and makes the responses' headers with `headers`.
+    /// Creates an executor that reads from `view` and creates response headers with `headers`. The
+    /// calling code closes the view.
     ///
-    /// @param caller may have only what the view's users and roles allow it; else reads end with a [RefusalException]
+    /// @param caller the client; a read that the view's users and roles do not permit it throws a
+    ///     [RefusalException]
     public QueryExecutor(ReadView view, ResponseHeaders headers, Caller caller) {
         this.view = view;
         this.headers = headers;
         this.caller = caller;
     }
 
-    /// The same for nobody in particular, who may read keys only where users don't count.
+    /// Creates an executor for an anonymous client, which may read keys only while authentication
+    /// is disabled.
     public QueryExecutor(ReadView view, ResponseHeaders headers) {
         this(view, headers, Caller.UNKNOWN);
     }
 
-    /// The same with headers that hold revisions only.
+    /// Creates an executor for an anonymous client, with response headers that contain only
+    /// revisions.
     public QueryExecutor(ReadView view) {
         this(view, ResponseHeaders.REVISION_ONLY);
     }
 
-    /// Answers a Range.
+    /// Executes a Range request.
     ///
     /// @throws RefusalException if the revision is compacted or in the future
     public RangeResponse range(int keyspace, RangeRequest request) {
         return Objects.requireNonNull(range(keyspace, request, Long.MAX_VALUE));
     }
 
-    /// The same, but null if more than `bytesMax` would have to be held for the answer.
+    /// Executes a Range request, or returns null if the response needs more than `bytesMax` of
+    /// memory.
     public @Nullable RangeResponse range(int keyspace, RangeRequest request, long bytesMax) {
         requirePermitted(keyspace, request);
         KeyReader reader = view.keyspace(keyspace);
@@ -68,7 +77,8 @@ public final class QueryExecutor {
         return RangeReader.readWithin(reader, request, headers.at(reader.revision()), bytesMax);
     }
 
-    /// The same for threads that may not wait for a disk: null if the answer needs one.
+    /// Executes a Range request without blocking on disk I/O. Returns null if a disk read is
+    /// needed.
     public @Nullable RangeResponse rangeInMemory(int keyspace, RangeRequest request) {
         requirePermitted(keyspace, request);
         KeyReader reader = view.keyspaceInMemory(keyspace);
@@ -80,12 +90,14 @@ public final class QueryExecutor {
         }
     }
 
-    /// Answers a Range part by part. First the whole range is looked over, for the length of the answer.
+    /// Executes a Range request and returns a response that is produced in parts. The range is
+    /// scanned once in advance to compute the size of the response.
     ///
-    /// @param sortBytesMax heap that a sort may take
-    /// @param stopped asked now and then whether the answer isn't wanted any more; then reading ends with [ReadStoppedException]
+    /// @param sortBytesMax the heap that a sort may use
+    /// @param stopped polled during scans; once it returns true, reading throws
+    ///     [ReadStoppedException]
     /// @throws RefusalException if the revision is compacted or in the future
-    /// @throws ResponseTooLargeException if there is too much to be sorted
+    /// @throws ResponseTooLargeException if there is too much data to sort
     public LongAnswer longRange(
             int keyspace, RangeRequest request, long sortBytesMax, BooleanSupplier stopped) {
         requirePermitted(keyspace, request);
@@ -95,14 +107,15 @@ public final class QueryExecutor {
                 headers.at(reader.revision()), RangeSource.of(reader, request, sortBytesMax));
     }
 
-    /// Answers a write that was applied without an answer ([Outcome.Unanswered]), part by part. Whoever sent it was allowed to.
+    /// Reconstructs, in parts, the response to a write that was applied without building one
+    /// ([Outcome.Unanswered]). Permissions are not checked again, because the write was authorized.
     ///
-    /// @param command a put, a deletion of a range or a transaction
-    /// @param before the newest revision before it
-    /// @param sortBytesMax heap that sorts may take, all ranges together
+    /// @param command a Put, DeleteRange or Txn command
+    /// @param before the newest revision before the command
+    /// @param sortBytesMax the heap that the sorts of all ranges may use together
     /// @param stopped as in [#longRange]
-    /// @throws RefusalException if what the answer would have is compacted
-    /// @throws ResponseTooLargeException if there is too much to be sorted
+    /// @throws RefusalException if data that the response needs has been compacted
+    /// @throws ResponseTooLargeException if there is too much data to sort
     public LongAnswer applied(
             int keyspace,
             Command command,
@@ -117,9 +130,10 @@ public final class QueryExecutor {
         }
     }
 
-    /// Answers a RangeStream chunk by chunk, each made when it is asked for. Header, `more` and `count` are on the last one.
+    /// Executes a RangeStream request and returns its chunks, each read on demand. Only the last
+    /// chunk has the header, `more` and `count`.
     ///
-    /// @param chunkBytes the size that chunks aim at
+    /// @param chunkBytes the target size of a chunk
     /// @throws RefusalException if the revision is compacted or in the future
     public Iterator<RangeResponse> rangeStream(int keyspace, RangeRequest request, int chunkBytes) {
         requirePermitted(keyspace, request);
@@ -128,14 +142,15 @@ public final class QueryExecutor {
         return new RangeChunks(reader, request, chunkBytes, headers.at(reader.revision()));
     }
 
-    /// Answers a transaction that only reads, see [RequestChecks#isReadOnly(TxnRequest)].
+    /// Executes a read-only transaction, as defined by [RequestChecks#isReadOnly(TxnRequest)].
     ///
-    /// @throws RefusalException if a revision on the taken path is compacted or in the future
+    /// @throws RefusalException if a revision in the chosen branch is compacted or in the future
     public TxnResponse readOnlyTxn(int keyspace, TxnRequest request) {
         return Objects.requireNonNull(readOnlyTxn(keyspace, request, Long.MAX_VALUE));
     }
 
-    /// The same, but null if more than `bytesMax` would have to be held for the answer.
+    /// Executes a read-only transaction, or returns null if the response needs more than `bytesMax`
+    /// of memory.
     public @Nullable TxnResponse readOnlyTxn(int keyspace, TxnRequest request, long bytesMax) {
         requirePermitted(keyspace, request);
         KeyReader reader = view.keyspace(keyspace);
@@ -163,12 +178,13 @@ public final class QueryExecutor {
                 .setSucceeded(txn.succeeded());
     }
 
-    /// Answers a transaction that only reads part by part, as [#longRange] does a Range.
+    /// Executes a read-only transaction and returns a response that is produced in parts, as
+    /// [#longRange] does for a Range request.
     ///
-    /// @param sortBytesMax heap that sorts may take, all ranges together
-    /// @param stopped as there
-    /// @throws RefusalException if a revision on the taken path is compacted or in the future
-    /// @throws ResponseTooLargeException if there is too much to be sorted
+    /// @param sortBytesMax the heap that the sorts of all ranges may use together
+    /// @param stopped as in [#longRange]
+    /// @throws RefusalException if a revision in the chosen branch is compacted or in the future
+    /// @throws ResponseTooLargeException if there is too much data to sort
     public LongAnswer longTxn(
             int keyspace, TxnRequest request, long sortBytesMax, BooleanSupplier stopped) {
         requirePermitted(keyspace, request);
@@ -184,27 +200,29 @@ public final class QueryExecutor {
                         .toList());
     }
 
-    /// Answers a HashKV; revision 0 stands for the newest; a negative one has no records.
+    /// Executes a HashKV request. Revision 0 means the newest revision. A negative revision hashes
+    /// no records.
     ///
-    /// Whoever may ask for it may know all of the keyspace.
+    /// Key permissions are not checked: a client that may request the hash may know about the whole
+    /// keyspace.
     ///
     /// @throws RefusalException if the revision is compacted or in the future
     public HashKVResponse hashKv(int keyspace, long revision) {
         return hashKv(keyspace, revision, () -> false);
     }
 
-    /// As [#hashKv(int, long)], until `stopped`.
+    /// Executes a HashKV request like [#hashKv(int, long)], but can be cancelled through `stopped`.
     ///
-    /// @throws ReadStoppedException then
+    /// @throws ReadStoppedException once `stopped` returns true
     public HashKVResponse hashKv(int keyspace, long revision, BooleanSupplier stopped) {
         requireReadable(view.keyspace(keyspace), revision);
         return KeyspaceHash.compute(view, keyspace, revision, headers, stopped);
     }
 
-    /// Answers a Hash: over the newest keys with their history, the leases and the alarms. Replicas that have applied the
-    /// same have the same.
+    /// Executes a Hash request. The hash covers the newest keys with their history, the leases and
+    /// the alarms. Replicas that have applied the same entries return the same hash.
     ///
-    /// @throws ReadStoppedException when `stopped`
+    /// @throws ReadStoppedException once `stopped` returns true
     public HashResponse hash(int keyspace, BooleanSupplier stopped) {
         CRC32C crc = new CRC32C();
         byte[] keys = new byte[Integer.BYTES];
@@ -236,7 +254,7 @@ public final class QueryExecutor {
     private void requirePermitted(int keyspace, TxnRequest request) {
         AuthState auth = view.auth(keyspace);
         if (auth.enabled()) {
-            // It only reads, and so attaches nothing to a lease.
+            // A read-only transaction attaches no key to a lease.
             require(caller.permissions(auth).txn(request, (_, _) -> true));
         }
     }

@@ -11,15 +11,20 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
-/// The chunks of one RangeStream. The first holds 10 keys; the number then doubles or halves while chunks come out smaller
-/// than half or larger than twice the size aimed at, as in etcd. All are read from one view, so the revision stands still.
+/// Iterates over the response chunks of one RangeStream call.
 ///
-/// A sort target with order NONE passes etcd's check and sorts within a chunk. That is kept for an answer of one chunk; for a
-/// longer one etcd loses its place and may never end, so there keys come in key order.
+/// The first chunk holds 10 keys. As in etcd, the number of keys doubles after a chunk smaller than
+/// half the target size, and halves after one larger than twice the target size. All chunks are
+/// read from one snapshot of the store, so they have the same revision.
+///
+/// A request with a sort target but sort order NONE passes etcd's validation, and etcd then sorts
+/// within each chunk. This class does the same if the response is a single chunk. For a longer
+/// response, etcd loses its position and may never finish, so this class returns keys in key order.
 final class RangeChunks implements Iterator<RangeResponse> {
     private static final long FIRST_CHUNK_KEYS = 10;
 
-    /// A chunk may be so many times as large as aimed at. What comes behind small keys may be large.
+    /// Limit on the size of a chunk, as a multiple of the target size. It is needed because large
+    /// key-values may follow small ones.
     private static final int HELD_FACTOR = 4;
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -31,7 +36,9 @@ final class RangeChunks implements Iterator<RangeResponse> {
     private @Nullable RangeRequest next;
     private long sent;
 
-    /// @param header of the last chunk
+    /// Creates the iterator.
+    ///
+    /// @param header the header of the last chunk
     RangeChunks(KeyReader reader, RangeRequest request, int chunkBytes, ResponseHeader header) {
         this.header = header;
         this.reader = reader;
@@ -57,7 +64,7 @@ final class RangeChunks implements Iterator<RangeResponse> {
         }
         RangeResponse chunk = RangeReader.readUncounted(reader, request, header, heldBytesMax());
         if (chunk == null) {
-            // Larger keys than those before.
+            // These key-values are larger than the earlier ones. Retry with half as many.
             next = request.toBuilder().setLimit(request.getLimit() / 2).build();
             return next();
         }
@@ -80,7 +87,7 @@ final class RangeChunks implements Iterator<RangeResponse> {
         return chunk.toBuilder().clearHeader().clearMore().clearCount().build();
     }
 
-    /// A single key comes whatever it takes.
+    /// Returns the memory limit for the next chunk. A chunk of a single key has no limit.
     private long heldBytesMax() {
         return next != null && next.getLimit() > 1
                 ? (long) HELD_FACTOR * Math.max(chunkBytes, 1 << 10)

@@ -8,28 +8,30 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.txn.RangeReader;
 import java.util.List;
 
-/// The key-values of one range, made as they are asked for, from data that stands still. How many there are and what they take
-/// was found out before by a pass over the range. Gives what [RangeReader#read] would. Used by one thread at a time.
+/// Produces the key-values of one Range request in batches, on demand, from an unchanging snapshot.
+/// Their number and total size are computed in advance by a scan of the range. The results are the
+/// same as those of [RangeReader#read]. Used by one thread at a time.
 interface RangeSource {
-    /// Keys in the range, whatever limit and filters are.
+    /// Returns the number of keys in the range, regardless of the request's limit and filters.
     long count();
 
-    /// Whether the limit cuts some off.
+    /// Returns whether the request's limit excludes some key-values.
     boolean more();
 
-    /// What all key-values take in a RangeResponse, in protobuf's encoding.
+    /// Returns the protobuf-encoded size of all key-values in a RangeResponse.
     long bytes();
 
-    /// Whether there are further ones.
+    /// Returns whether key-values remain.
     boolean hasNext();
 
-    /// The next ones: as many as take `bytesMax`, at least one.
+    /// Returns the next key-values: enough to reach `bytesMax` if that many remain, and at least
+    /// one.
     List<KeyValue> next(long bytesMax);
 
-    /// Looks the range over.
+    /// Scans the range to measure it, and returns a source of its key-values.
     ///
-    /// @param sortBytesMax heap that a sort may take
-    /// @throws ResponseTooLargeException if sorting with that takes too many passes
+    /// @param sortBytesMax the heap that a sort may use
+    /// @throws ResponseTooLargeException if sorting within that limit takes too many passes
     static RangeSource of(KeyReader reader, RangeRequest request, long sortBytesMax) {
         if (request.getCountOnly()) {
             return new CountOnly(RangeReader.count(reader, request));
@@ -39,17 +41,17 @@ interface RangeSource {
                 : new StoredRange(reader, request);
     }
 
-    /// What a key-value takes in a RangeResponse.
+    /// Returns the encoded size of a key-value in a RangeResponse.
     static int bytesOf(KeyValue keyValue) {
         return CodedOutputStream.computeMessageSize(RangeResponse.KVS_FIELD_NUMBER, keyValue);
     }
 
-    /// How many key-values may be answered.
+    /// Returns the maximum number of key-values in the response.
     static long limitOf(RangeRequest request) {
         return request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
     }
 
-    /// No key-values, only their number.
+    /// The source for a `count_only` request, which has a count but no key-values.
     record CountOnly(long count) implements RangeSource {
         @Override
         public boolean more() {

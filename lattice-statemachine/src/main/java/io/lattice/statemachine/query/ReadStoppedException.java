@@ -2,7 +2,8 @@ package io.lattice.statemachine.query;
 
 import java.io.Serial;
 
-/// Nobody wants the answer any more.
+/// Aborts a long read whose response is no longer wanted, for example because the call was
+/// cancelled.
 public final class ReadStoppedException extends RuntimeException {
     @Serial private static final long serialVersionUID = 1;
 

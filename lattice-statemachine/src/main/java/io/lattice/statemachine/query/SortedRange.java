@@ -18,15 +18,18 @@ import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A range in another order. Of each key only what decides its place is held, and of no more keys than fit: when those are made,
-/// another pass over the range chooses the ones that come next.
+/// Produces the key-values of a large Range request in an order other than ascending key order,
+/// with bounded memory.
 ///
-/// Values that decide the place are held whole, so that sorting by large values takes many passes.
+/// It keeps only each key and the field to sort by, for as many keys as fit the memory limit. Once
+/// those key-values have been returned, it scans the range again to select the next ones.
+///
+/// A sort by value keeps whole values in memory, so sorting large values takes many passes.
 final class SortedRange implements RangeSource {
-    /// More would keep a thread busy for minutes.
+    /// Limit on the passes over the range. More would occupy a thread for minutes.
     private static final int PASSES_MAX = 64;
 
-    /// Of an entry and its arrays, beside what is in them.
+    /// Heap overhead of an entry and its arrays, excluding their content.
     private static final int OVERHEAD_BYTES = 120;
 
     private static final Comparator<Entry> BY_KEY = (a, b) -> Arrays.compareUnsigned(a.key, b.key);
@@ -44,17 +47,17 @@ final class SortedRange implements RangeSource {
     private long left;
     private @Nullable Entry last;
 
-    /// What decides where a key stands.
+    /// A key with the data that determines its position in the sort order.
     private static final class Entry {
         private final byte[] key;
 
-        /// A revision or a version; 0 if neither decides.
+        /// The revision or version to sort by; 0 for other sort targets.
         private final long rank;
 
-        /// Empty if it doesn't decide.
+        /// The value to sort by; empty for other sort targets.
         private final ByteString value;
 
-        /// Of the key-value in the answer.
+        /// The encoded size of the key-value in the response.
         private final int bytes;
 
         Entry(byte[] key, long rank, ByteString value, int bytes) {
@@ -79,7 +82,7 @@ final class SortedRange implements RangeSource {
         measure();
     }
 
-    /// Keys with the same rank come in key order, in a descending sort too.
+    /// Returns the sort order. Ties are in ascending key order, even in a descending sort.
     private static Comparator<Entry> order(RangeRequest request) {
         Comparator<Entry> target =
                 switch (request.getSortTarget()) {
@@ -123,7 +126,7 @@ final class SortedRange implements RangeSource {
         }
     }
 
-    /// Of those that the limit leaves.
+    /// Returns the encoded size of the key-values that are within the request's limit.
     private long bytesOfChosen() {
         long sum = 0;
         long toCome = left;
@@ -140,7 +143,7 @@ final class SortedRange implements RangeSource {
         }
     }
 
-    /// Hands on the keys among which the order decides, and returns how many the scan has seen.
+    /// Passes the candidates for sorting to `taker`, and returns the number of keys scanned.
     private long scan(Consumer<Entry> taker) {
         long fetchLimit = RangeReader.fetchLimit(request);
         long[] seen = {0};
@@ -174,21 +177,22 @@ final class SortedRange implements RangeSource {
                 RangeSource.bytesOf(RangeReader.keyValue(key, record, request)));
     }
 
-    /// The first ones behind an entry, at most `most`, and no more than may be held.
+    /// Returns the first entries that sort after `after`: at most `most`, within the memory limit.
     private List<Entry> choose(Entry after, long most) {
         Choice choice = new Choice(after, most);
         var _ = scan(choice::offer);
         return choice.sorted();
     }
 
-    /// Keeps the first of the entries that it is offered.
+    /// Keeps the offered entries that sort first, up to a count limit and the memory limit.
     private final class Choice {
         private final @Nullable Entry after;
         private final long most;
         private final PriorityQueue<Entry> kept = new PriorityQueue<>(order.reversed());
         private long held;
 
-        /// Something was dropped, so that nothing behind the last one kept may come in.
+        /// Whether an entry was dropped. After that, entries that sort after the last kept one must
+        /// be rejected.
         private boolean full;
 
         Choice(@Nullable Entry after, long most) {

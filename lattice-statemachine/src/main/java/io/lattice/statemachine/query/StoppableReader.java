@@ -5,7 +5,8 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.txn.ForwardingReader;
 import java.util.function.BooleanSupplier;
 
-/// Another reader whose scans end with [ReadStoppedException] once nobody wants them any more.
+/// A key reader that makes the scans of another reader cancellable. It polls a stop condition for
+/// each key and throws [ReadStoppedException] once the condition is true.
 final class StoppableReader extends ForwardingReader {
     private final BooleanSupplier stopped;
 

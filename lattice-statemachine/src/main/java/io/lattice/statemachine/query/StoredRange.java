@@ -8,7 +8,8 @@ import io.lattice.statemachine.txn.RangeReader;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A range in the order in which it is stored: holds nothing but its place.
+/// Produces the key-values of a large Range request in ascending key order, the order in which they
+/// are stored. Between batches it keeps only its position in the range, and buffers no key-values.
 final class StoredRange implements RangeSource {
     private final KeyReader reader;
     private final RangeRequest request;
@@ -19,7 +20,7 @@ final class StoredRange implements RangeSource {
     private boolean more;
     private long bytes;
 
-    /// Key-values not made yet.
+    /// The number of key-values not yet returned.
     private long left;
 
     StoredRange(KeyReader reader, RangeRequest request) {

@@ -4,14 +4,17 @@ import io.lattice.proto.etcdserverpb.TxnResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The answer to a transaction.
+/// A transaction's response that is produced in parts for streaming: a start, then the parts of
+/// each operation's response in order, then an end.
 final class TxnAnswer implements LongAnswer {
     private final AnswerPart.Start start;
     private final List<LongAnswer> responses;
     private boolean begun;
     private int at;
 
-    /// @param head everything but the responses
+    /// Creates the response.
+    ///
+    /// @param head all fields except the responses of the operations
     TxnAnswer(TxnResponse head, List<LongAnswer> responses) {
         this.responses = responses;
         long bytes = head.getSerializedSize();

@@ -1,5 +1,6 @@
-/// Reads of a view at a revision: Range, RangeStream, read-only transactions, HashKV. Any thread. A refusal leaves as a
-/// `RefusalException`.
+/// Executes reads at a revision: Range, RangeStream, read-only transactions and HashKV. Reads run
+/// against a view, which is a consistent snapshot of the store, and may run on any thread. A
+/// rejected request throws a `RefusalException` that carries the etcd error.
 @NullMarked
 package io.lattice.statemachine.query;
 
