@@ -7,37 +7,45 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the gateway hears from the state machine. Every method but [#leaderChanged], [#logSyncing] and [#failed] runs on the
-/// division's updater thread, which applies nothing while the listener works: never block there.
+/// Callbacks through which the state machine notifies the rest of the node of applied log entries,
+/// installed snapshots, leader changes and fatal failures.
+///
+/// Every method except [#leaderChanged], [#logSyncing] and [#failed] runs on the Raft group's apply
+/// thread (Ratis' updater thread). No entry is applied while such a callback runs, so it must not
+/// block.
 public interface ApplyListener {
-    /// Whether this node proposed what carries `origin`, so that somebody here waits for the outcomes.
+    /// Returns whether `origin` marks a proposal of this node, in which case a local caller is
+    /// waiting for its outcomes.
     boolean isOrigin(long origin);
 
-    /// An entry is committed and about to be applied.
+    /// Reports that an entry is committed and about to be applied.
     void committed(LogPosition position, CommandBatch batch);
 
-    /// An entry was applied and its effects are visible to readers.
+    /// Reports that an entry was applied and that its effects are visible to readers.
     ///
-    /// @param outcomes for each proposal of the batch the outcomes of its commands, or an empty list where
-    ///     [#isOrigin] declined
+    /// @param outcomes for each proposal of the batch, the outcomes of its commands, or an empty
+    ///     list if [#isOrigin] returned false
     void applied(LogPosition position, CommandBatch batch, List<List<Outcome>> outcomes);
 
-    /// The applied position moved without a command: a configuration entry of Raft.
+    /// Reports that the applied position advanced over an entry without commands, such as a Raft
+    /// configuration entry.
     void advanced(LogPosition position);
 
-    /// The whole state was replaced by a leader's snapshot; entries up to its position were never applied here one
-    /// by one.
+    /// Reports that a leader's snapshot replaced the whole state. The entries that the snapshot
+    /// covers are not applied or reported individually.
     void snapshotInstalled(LogPosition position);
 
-    /// Another leader, or none (null), as far as this node knows. Runs under a lock of Ratis: hand off at once.
+    /// Reports a change of the leader known to this node; null means no leader. Runs under a Ratis
+    /// lock, so any work must be handed to another thread.
     void leaderChanged(@Nullable String leaderNodeId);
 
-    /// New entries are about to be synced and then confirmed. On the thread that writes the log.
+    /// Reports that appended entries are about to be fsynced and then acknowledged. Runs on the
+    /// thread that writes the log.
     ///
-    /// @param last index of the last of them
-    /// @throws IOException if they can't be made durable
+    /// @param last the index of the last of these entries
+    /// @throws IOException if the entries cannot be made durable
     void logSyncing(long last) throws IOException;
 
-    /// Something happened after which this process must not go on: it would lose writes or diverge.
+    /// Reports a fatal failure. The process must stop, or it would lose writes or diverge.
     void failed(String what, Throwable cause);
 }

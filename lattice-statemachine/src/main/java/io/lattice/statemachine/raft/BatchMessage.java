@@ -9,11 +9,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 
-/// A batch on its way into the log of this process' own division: the encoded entry, the parsed form so that the
-/// leader need not parse what it has just encoded, and whether Ratis may have appended it.
+/// The Ratis message with which a leader submits a batch of commands to its own Raft log. It holds
+/// the encoded entry, and the parsed batch so that the leader need not parse what it has just
+/// encoded. It also tracks whether Ratis may have appended the entry.
 ///
-/// It becomes an entry of the term in which it was made, or none: a call of Ratis may hang while leadership is lost and won again, and
-/// what was taken in order before would come after what has been taken since.
+/// The batch is appended in the term in which it was created, or not at all. A call into Ratis can
+/// stall while the node loses and regains leadership. Without this rule, the stalled batch could be
+/// appended after batches that were accepted later.
 public final class BatchMessage implements Message {
     private static final long NOT_APPENDED = -1;
     private static final long WITHDRAWN = -2;
@@ -22,19 +24,22 @@ public final class BatchMessage implements Message {
     private final long term;
     private final ByteString content;
 
-    /// The term of the entry, or one of the above.
+    /// The term of the appended entry, or `NOT_APPENDED` or `WITHDRAWN`.
     private final AtomicLong appended = new AtomicLong(NOT_APPENDED);
 
-    /// @param term in which this node leads
+    /// Encodes a batch for submission.
+    ///
+    /// @param term the term in which this node is the leader
     public BatchMessage(CommandBatch batch, long term) {
         this.batch = batch;
         this.term = term;
         this.content = batch.toByteString();
     }
 
-    /// Whether a log entry is a batch that a node may confirm before it has synced it. Reads none of its proposals.
+    /// Returns whether a log entry is a batch that a node may acknowledge before it has fsynced it.
+    /// Does not parse the batch's proposals.
     ///
-    /// @throws IOException if it is damaged
+    /// @throws IOException if the entry is corrupt
     public static boolean maySyncLater(LogEntryProto entry) throws IOException {
         if (!entry.hasStateMachineLogEntry()) {
             return false;
@@ -59,22 +64,24 @@ public final class BatchMessage implements Message {
         return content;
     }
 
-    /// The term of the entry if it may have been appended, else -1.
+    /// Returns the term of the entry if it may have been appended, otherwise -1.
     public long appendTerm() {
         return Math.max(appended.get(), NOT_APPENDED);
     }
 
-    /// Notes that Ratis is about to append this batch.
+    /// Records that Ratis is about to append this batch.
     ///
-    /// @param now the term of the entry
-    /// @return false if it must not: it is of another term, or was withdrawn
+    /// @param now the term that the entry would have
+    /// @return false if the batch must not be appended, because it was created in another term or
+    ///     was withdrawn
     public boolean beginAppend(long now) {
         return now == term && appended.compareAndSet(NOT_APPENDED, now);
     }
 
-    /// Has the batch not appended any more. Ratis calls `preAppendTransaction`, and so [#beginAppend], before any append.
+    /// Prevents the batch from being appended, unless appending has begun. This works because Ratis
+    /// calls `preAppendTransaction`, and so [#beginAppend], before any append.
     ///
-    /// @return true proves that it isn't in the log and never will be; false proves nothing
+    /// @return true if the batch is not in the log and never will be; false if it may or may not be
     public boolean withdraw() {
         return appended.compareAndSet(NOT_APPENDED, WITHDRAWN) || appended.get() == WITHDRAWN;
     }

@@ -29,27 +29,30 @@ import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.jspecify.annotations.Nullable;
 
-/// Where the state machine's files are, below the data directory:
+/// Manages the state machine's files: the live database and its checkpoints. A checkpoint is a
+/// point-in-time copy of the RocksDB database that serves as a Raft snapshot. The layout below the
+/// data directory is:
 ///
 ///     db/                           the live RocksDB
-///     db.new/                       a database being made out of a checkpoint; renamed to db when it is whole
+///     db.new/                       being built from a checkpoint; renamed to db when complete
 ///     db.old/                       the database that db.new replaced, until it is deleted
-///     snapshots/checkpoint-T-I/     complete checkpoints, term and index of the last entry in them
+///     snapshots/checkpoint-T-I/     complete checkpoints, by term and index of their last entry
 ///     tmp/                          a checkpoint being made, and a [PartialSnapshot]
 ///     committed                     the [CommitMark]
 ///
-/// Ratis replaces the whole `snapshots` folder by a rename when it installs a leader's snapshot, so nothing that
-/// lives is in it. The latest checkpoint is held in memory, since Ratis asks for it at every append.
+/// Ratis replaces the whole `snapshots` folder by a rename when it installs a leader's snapshot, so
+/// no live data is kept there. The description of the latest checkpoint is cached in memory,
+/// because Ratis requests it on every append.
 final class CheckpointStorage implements StateMachineStorage {
     /// Earlier versions wrote such a file beside each file that they received.
     private static final String DIGEST_SUFFIX = ".md5";
 
     private static final String TABLE_SUFFIX = ".sst";
 
-    /// Older checkpoints stay for a while, so that a transfer can be continued after a restart or a
-    /// change of leader, which end every [FollowerHold]. They share their table files, so they cost
-    /// what compactions have rewritten since: together no more than the database takes, or
-    /// [#PINNED_BYTES_MIN].
+    /// How long older checkpoints are retained, so that a snapshot transfer can resume after a
+    /// restart or a leader change, both of which end every [FollowerHold]. Checkpoints share table
+    /// files, so they only cost the space that compactions have rewritten since. Together they may
+    /// cost the size of the database or [#PINNED_BYTES_MIN], whichever is larger.
     private static final Duration RETAINED_AGE = Duration.ofMinutes(30);
 
     private static final int RETAINED_MIN = 3;
@@ -68,7 +71,8 @@ final class CheckpointStorage implements StateMachineStorage {
     /// Checkpoints before this entry are deleted as soon as no follower holds them. Guarded by this.
     private long obsoleteBefore;
 
-    /// What tmp held when the last snapshot was complete, until Ratis' move out of tmp is durable.
+    /// The received snapshot folders that were in tmp when the last snapshot completed. Cleared
+    /// once Ratis' move out of tmp is durable.
     private volatile List<Path> placing = List.of();
 
     CheckpointStorage(Path root) {
@@ -119,8 +123,9 @@ final class CheckpointStorage implements StateMachineStorage {
         // Nothing: a new node's directories are made by recover().
     }
 
-    /// Ratis also asks between putting a received snapshot in place and deleting the log that it covers, and the log may be on another
-    /// file system: the move must be durable by then.
+    /// Returns the latest checkpoint, after making any pending move of a received snapshot durable.
+    /// Ratis calls this between moving the snapshot into place and deleting the log that it covers.
+    /// The log may be on another file system, so the move must be durable by then.
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
         if (!placing.isEmpty() && placing.stream().anyMatch(Files::notExists)) {
@@ -150,14 +155,14 @@ final class CheckpointStorage implements StateMachineStorage {
         // Nothing: publish() deletes what it supersedes.
     }
 
-    /// Deletes what the last process left half made, except a snapshot that can be continued. Called
-    /// before any snapshot is received.
+    /// Deletes the incomplete files of the previous process, except a partial snapshot whose
+    /// transfer can resume. Called before any snapshot is received.
     void discardUnfinished() throws IOException {
         receiver.recover();
     }
 
-    /// Brings the folders into a state from which the database can be opened, whatever instant the last process
-    /// died at: finishes or undoes a half-done replacement of the database.
+    /// Repairs the folders so that the database can be opened, no matter when the previous process
+    /// died. Completes or rolls back an interrupted replacement of the database.
     void recover() throws IOException {
         FileTrees.createDirectories(root);
         Files.createDirectories(snapshots());
@@ -166,8 +171,8 @@ final class CheckpointStorage implements StateMachineStorage {
         deleteReplacedSnapshots();
         FileTrees.delete(databaseNew());
         if (Files.exists(databaseOld()) && !Files.exists(database())) {
-            // Died between the two renames of replaceDatabase: the checkpoint is still there and is
-            // taken up again.
+            // The process died between the two renames of replaceDatabase. The checkpoint still
+            // exists and will be installed again.
             Files.move(databaseOld(), database());
         }
         FileTrees.delete(databaseOld());
@@ -175,7 +180,7 @@ final class CheckpointStorage implements StateMachineStorage {
         newest().ifPresent(checkpoint -> latest = describe(checkpoint));
     }
 
-    /// Ratis moves the snapshots folder aside under such a name while it installs another.
+    /// Deletes the old snapshots folders that Ratis renames aside while it installs a snapshot.
     private void deleteReplacedSnapshots() throws IOException {
         try (Stream<Path> entries = Files.list(root)) {
             for (Path entry : (Iterable<Path>) entries::iterator) {
@@ -195,7 +200,7 @@ final class CheckpointStorage implements StateMachineStorage {
         return entry.getFileName().toString().startsWith(RECEIVED_PREFIX);
     }
 
-    /// The newest complete checkpoint on disk.
+    /// Returns the newest complete checkpoint on disk.
     Optional<Checkpoint> newest() throws IOException {
         return list().stream().max(Comparator.comparingLong(c -> c.position().index()));
     }
@@ -216,14 +221,15 @@ final class CheckpointStorage implements StateMachineStorage {
                 newest().orElseThrow(() -> new IOException(snapshots() + " has no checkpoint")));
     }
 
-    /// A folder that doesn't exist yet, for a checkpoint to be made in.
+    /// Returns a path that does not exist yet, in which a checkpoint can be created.
     Path scratch(String purpose) throws IOException {
         Path scratch = tmp().resolve(purpose);
         FileTrees.delete(scratch);
         return scratch;
     }
 
-    /// Makes the checkpoint in `made` durable, and the one that Ratis sends to followers from now on.
+    /// Makes the checkpoint in `made` durable and publishes it as the snapshot that Ratis sends to
+    /// followers.
     void publish(Path made, LogPosition position) throws IOException {
         Path target = snapshots().resolve(Checkpoint.name(position));
         if (Files.exists(target)) {
@@ -276,7 +282,8 @@ final class CheckpointStorage implements StateMachineStorage {
         return tables.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /// Names and sizes of the tables in a folder. Those of the live database come and go.
+    /// Returns the names and sizes of the table files in a folder. Those of the live database may
+    /// appear and disappear concurrently.
     private static Map<String, Long> tables(Path folder) throws IOException {
         Map<String, Long> sizes = new HashMap<>();
         try (Stream<Path> files = Files.list(folder)) {
@@ -343,7 +350,7 @@ final class CheckpointStorage implements StateMachineStorage {
     record Checkpoint(Path path, LogPosition position) {
         private static final Pattern NAME = Pattern.compile("checkpoint-(\\d+)-(\\d+)");
 
-        /// The name of a checkpoint's folder.
+        /// Returns the name of a checkpoint's folder.
         static String name(LogPosition position) {
             return "checkpoint-" + position.term() + "-" + position.index();
         }
@@ -361,7 +368,7 @@ final class CheckpointStorage implements StateMachineStorage {
             return found;
         }
 
-        /// Whether RocksDB never changes a file once it is written.
+        /// Returns whether the file is of a kind that RocksDB never changes once it is written.
         static boolean isImmutable(Path file) {
             String name = file.getFileName().toString();
             return name.endsWith(TABLE_SUFFIX) || name.endsWith(".blob");

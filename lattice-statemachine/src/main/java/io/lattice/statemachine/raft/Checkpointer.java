@@ -18,27 +18,32 @@ import org.apache.ratis.util.function.CheckedRunnable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes the state durable beside applying: flushes it often, so that a restart has little to replay, and now and then makes a
-/// checkpoint, up to which the Raft log can be cut.
+/// Makes the applied state durable in the background, while entries continue to be applied. It
+/// flushes RocksDB frequently, so that a restart has little of the Raft log to replay. Less often
+/// it creates a checkpoint (a point-in-time copy of the database that serves as the Raft snapshot),
+/// up to which the log can be purged.
 ///
-/// The apply thread counts what it applies; all else runs on a thread of its own, one task at a time.
+/// The apply thread only counts the applied work. Flushes and checkpoints run on a dedicated
+/// thread, one task at a time.
 final class Checkpointer {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
 
-    /// What a restart replays at most, beside what is applied while a flush is under way: about a second's work for a process that has
-    /// just begun. An entry counts as one command more than it has.
+    /// The number of applied commands that triggers a flush. A restart replays at most this many,
+    /// plus those applied during a flush: about one second of work for a freshly started process.
+    /// Each entry counts as its commands plus one.
     static final long FLUSH_COMMANDS = 20_000;
 
     static final long FLUSH_BYTES = 32L << 20;
 
-    /// Keys of long deletions that take a restart as long as a command.
+    /// The number of keys removed by a sweep (a large range deletion that is written incrementally)
+    /// that take as long to replay as one command.
     private static final int SWEPT_PER_COMMAND = 10;
 
-    /// At the end of a longer deletion there is a flush. Whoever reads the range passes over each deleted key until RocksDB compacts
-    /// them away, which it does with tables only.
+    /// A sweep of at least this many keys is followed by a flush. Range reads must skip each
+    /// deleted key until RocksDB compacts it away, and RocksDB compacts only flushed tables.
     private static final int SWEPT_MAX = 1 << 15;
 
-    /// Who joins a group replays so many entries in less than a second.
+    /// The most entries that a joining member should have to replay. They take less than a second.
     private static final int ENTRIES_FOR_NEWCOMER_MAX = 500;
 
     private final CheckpointStorage storage;
@@ -51,24 +56,25 @@ final class Checkpointer {
     /// Held while a checkpoint is made and while the database is replaced.
     private final ReentrantLock database = new ReentrantLock();
 
-    // Of the apply thread.
+    // Accessed only by the apply thread.
     private long unflushedCommands;
     private long unflushedBytes;
     private long unflushedDeletions;
     private long bytesSinceCheckpoint;
 
-    /// The state machine.
+    /// The checkpointer's access to the state machine that owns it.
     interface Owner {
-        /// Whether a store is the one in force, and no snapshot is about to take its place.
+        /// Returns whether a store is the current one and is not about to be replaced by a
+        /// snapshot.
         boolean isInForce(StateStore store);
 
-        /// The group's log, which Ratis has opened.
+        /// Returns the group's Raft log, which Ratis has opened.
         RaftLog log() throws IOException;
 
-        /// The folder with its segments.
+        /// Returns the folder that contains the log's segment files.
         Path segments();
 
-        /// The state can't be made durable.
+        /// Reports that the state cannot be made durable.
         void failed(Throwable cause);
     }
 
@@ -78,9 +84,10 @@ final class Checkpointer {
         this.owner = owner;
     }
 
-    /// An entry was applied. Begins what is due, unless something is under way.
+    /// Records an applied entry. Starts a flush or checkpoint if one is due and none is in
+    /// progress.
     ///
-    /// @param bytes its size in the log
+    /// @param bytes the entry's size in the log
     void applied(StateStore store, LogPosition position, CommandBatch batch, int bytes) {
         discardOvertaken(position.index());
         unflushedCommands++;
@@ -110,7 +117,8 @@ final class Checkpointer {
         }
     }
 
-    /// Deletes a partial snapshot that the state has reached by the log, from another leader for example.
+    /// Deletes a partially received snapshot once log replication, for example from another leader,
+    /// has brought the state up to it.
     private void discardOvertaken(long applied) {
         if (storage.receiver().isOvertakenBy(applied) && discarding.compareAndSet(false, true)) {
             cleanUp(() -> {
@@ -158,8 +166,8 @@ final class Checkpointer {
             } else {
                 store.flush();
             }
-            // Also after a flush: a process that ends before its first checkpoint here has one from
-            // its start.
+            // Purge after a flush too. A process that ends before its first periodic checkpoint
+            // still has the checkpoint that it made at startup.
             cutLog(store);
         } catch (IOException | RuntimeException e) {
             if (owner.isInForce(store)) {
@@ -171,7 +179,7 @@ final class Checkpointer {
         }
     }
 
-    /// Makes a checkpoint on this thread. Not while one is made in the background.
+    /// Creates a checkpoint on the calling thread. Must not run concurrently with a background one.
     void checkpoint(StateStore store) throws IOException {
         Path scratch = storage.scratch("checkpoint");
         LogPosition position = store.checkpoint(scratch);
@@ -179,10 +187,11 @@ final class Checkpointer {
         LOG.info("made a checkpoint at {}", position);
     }
 
-    /// Waits until there is a checkpoint that leaves little to be replayed: Ratis sends the newest one to who joins.
+    /// Waits until a checkpoint exists that leaves few entries to replay. Ratis sends the newest
+    /// checkpoint to a joining member.
     void readyForNewcomer(StateStore store) throws IOException {
         try {
-            // The caller's thread may be a virtual one, which would take a processor along.
+            // The caller may be a virtual thread, which would pin its carrier thread.
             thread.submit(
                             () -> {
                                 renewForNewcomer(store);
@@ -209,8 +218,9 @@ final class Checkpointer {
         }
     }
 
-    /// Makes a checkpoint on this thread and deletes all others, which keep on the disk what the
-    /// database has left behind. A checkpoint that is being sent is deleted after its transfer.
+    /// Creates a checkpoint on the calling thread and deletes all others, because they keep files
+    /// on disk that the database no longer uses. A checkpoint that is being sent is deleted after
+    /// its transfer.
     void renew(StateStore store) throws IOException {
         database.lock();
         try {
@@ -223,7 +233,8 @@ final class Checkpointer {
         }
     }
 
-    /// Ratis purges only for snapshots that it took itself, which would hold up applying.
+    /// Purges the log entries that are no longer needed. Ratis purges only after snapshots that it
+    /// takes itself, and those would block the apply thread.
     private void cutLog(StateStore store) throws IOException {
         long checkpointed = checkpointed();
         if (checkpointed < 0) {
@@ -252,7 +263,7 @@ final class Checkpointer {
                         });
     }
 
-    /// Keeps checkpoints from being made, until [#release]: the database is about to be replaced.
+    /// Blocks checkpoints until [#release], so that the database can be replaced.
     void hold() {
         database.lock();
     }
@@ -261,7 +272,7 @@ final class Checkpointer {
         database.unlock();
     }
 
-    /// Waits for what is under way, and begins nothing more.
+    /// Stops accepting tasks and waits up to a minute for those in flight.
     void close() {
         thread.shutdown();
         try {

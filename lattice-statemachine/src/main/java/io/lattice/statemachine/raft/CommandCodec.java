@@ -5,17 +5,20 @@ import com.google.protobuf.CodedInputStream;
 import io.lattice.proto.command.CommandBatch;
 import java.io.IOException;
 
-/// Reads a log entry's bytes back into the batch that a gateway proposed.
+/// Decodes the bytes of a Raft log entry into the batch of commands that a node proposed.
 public final class CommandCodec {
-    /// A request nests txns up to the txn limit, two messages a level, and the command and batch around it. The
-    /// gateway admits by its own, lower, limit: what it admitted must never fail to parse here.
+    /// Protobuf recursion limit. A request can nest transactions up to the transaction limit, at
+    /// two messages per level, inside a command and a batch. The gateway enforces its own, lower
+    /// limit. A request that the gateway accepted must never fail to parse here.
     private static final int RECURSION_LIMIT = 10_000;
 
     private CommandCodec() {}
 
-    /// The parsed batch. Keys and values are copies: one that is kept must not keep the whole entry in memory.
+    /// Parses a batch. Keys and values are copied, so that retaining one does not keep the whole
+    /// entry in memory.
     ///
-    /// @throws IOException if the entry isn't a batch: the log was written by something else, or is damaged
+    /// @throws IOException if the entry is not a batch, because the log is corrupt or was written
+    ///     by another program
     public static CommandBatch decode(ByteString logData) throws IOException {
         CodedInputStream in = logData.newCodedInput();
         in.setRecursionLimit(RECURSION_LIMIT);

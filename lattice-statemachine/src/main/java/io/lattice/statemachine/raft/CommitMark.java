@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The last log entry that this node knows to be committed, in a file that outlives the process.
+/// Persists the index of the last log entry that this node knows to be committed, in a small
+/// memory-mapped file.
 ///
-/// A Raft log doesn't say how much of it is committed: a node that starts would learn it from a leader only. With this it brings its
-/// state at once to where it was when the process was killed, and shows nothing older even if there is no leader.
+/// The Raft log does not record its commit index, so a restarting node would have to learn it from
+/// a leader. With this file, the node immediately replays up to where it was when the process was
+/// killed. It thus never serves older state, even if there is no leader.
 ///
-/// The file is mapped, so that noting an entry costs a write to memory and survives the process, though not a loss of power, after
-/// which it may name an older entry. Written by the apply thread.
+/// Recording an index costs only a memory write. The index survives a process crash, but after a
+/// power loss the file may hold an older one. Written by the apply thread.
 final class CommitMark implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CommitMark.class);
     private static final ValueLayout.OfLong INDEX =
@@ -36,18 +38,18 @@ final class CommitMark implements AutoCloseable {
         this.found = noted <= lastIndex ? noted : -1;
         this.last = found;
         if (noted > lastIndex) {
-            // The log will reach as far again, with other entries, and a power cut may come before
-            // one of them is noted.
+            // Reset durably. The log will reach that index again with different entries, and power
+            // may fail before one of them is recorded.
             content.set(INDEX, 0, 0);
             content.force();
         }
     }
 
-    /// Opens the file, or makes it.
+    /// Opens the file, creating it if necessary.
     ///
-    /// @param lastIndex of log and state: a file that names a later entry belongs to another log, or to one that has lost its end, and
-    ///     counts for nothing, now and later
-    /// @return null if the file system can't map files: the node can do without
+    /// @param lastIndex the last index in the log or the state. A higher index in the file belongs
+    ///     to another log, or to a log that has lost its tail, and is discarded permanently
+    /// @return null if the file system cannot map files; the node can run without the file
     // [#close] closes the arena.
     @SuppressWarnings("MustBeClosedChecker")
     static @Nullable CommitMark open(Path file, long lastIndex) {
@@ -58,7 +60,7 @@ final class CommitMark implements AutoCloseable {
                         StandardOpenOption.CREATE,
                         StandardOpenOption.READ,
                         StandardOpenOption.WRITE)) {
-            // Mapping makes a file as long as need be, with zeros.
+            // Mapping extends the file with zeros as needed.
             return new CommitMark(
                     arena,
                     channel.map(FileChannel.MapMode.READ_WRITE, 0, INDEX.byteSize(), arena),
@@ -73,12 +75,13 @@ final class CommitMark implements AutoCloseable {
         }
     }
 
-    /// What the last process noted; -1 if it noted nothing.
+    /// Returns the index that the previous process recorded, or -1 if there is none.
     long found() {
         return found;
     }
 
-    /// Notes an entry, before anybody can see what it did. One that is replayed is known already.
+    /// Records a committed entry. Called before its effects become visible. Ignores replayed
+    /// entries, which are already recorded.
     void advance(long index) {
         if (index > last) {
             last = index;

@@ -5,8 +5,9 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps what a leader still has to send to one follower from being deleted: a checkpoint, and the
-/// log from some entry on. [LogBounds] limits how much log a hold can keep. Thread-safe.
+/// Prevents a leader from deleting data that it still has to send to one follower: a checkpoint
+/// (the database copy that serves as a Raft snapshot), and the log from a given entry on.
+/// [LogBounds] limits how much log a hold can retain. Thread-safe.
 public final class FollowerHold implements AutoCloseable {
     /// The index of a hold that keeps nothing.
     static final long NONE = Long.MAX_VALUE;
@@ -21,9 +22,10 @@ public final class FollowerHold implements AutoCloseable {
         this.checkpointReleased = checkpointReleased;
     }
 
-    /// Keeps a checkpoint and the log behind it, in place of the checkpoint that was kept before.
+    /// Retains a checkpoint and the log after it, in place of the previously retained checkpoint.
     ///
-    /// @param preferred the checkpoint to keep if it still exists; otherwise the newest is kept
+    /// @param preferred the checkpoint to retain if it still exists; otherwise the newest is
+    ///     retained
     /// @throws IOException if there is no checkpoint
     public SnapshotInfo keepCheckpoint(@Nullable TermIndex preferred) throws IOException {
         // The storage deletes checkpoints under its monitor.
@@ -43,7 +45,7 @@ public final class FollowerHold implements AutoCloseable {
         }
     }
 
-    /// Keeps nothing until it is told otherwise.
+    /// Releases the retained checkpoint and log. The hold can be used again.
     public void release() {
         keepLogFrom(NONE);
     }
@@ -52,7 +54,7 @@ public final class FollowerHold implements AutoCloseable {
         return checkpoint;
     }
 
-    /// The oldest entry that is kept.
+    /// Returns the index of the oldest retained entry.
     long firstEntry() {
         long pinned = checkpoint;
         return pinned == NONE ? entry : pinned + 1;

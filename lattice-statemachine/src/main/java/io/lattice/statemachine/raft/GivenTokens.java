@@ -2,24 +2,30 @@ package io.lattice.statemachine.raft;
 
 import io.lattice.statemachine.auth.TokenListener;
 
-/// Hands on what is told of tokens to who wants to know. Those that were given by what the log held when the process started are void:
-/// nobody knows for how long they weren't used. Apply thread only, but for [#tell].
+/// Forwards auth token events from applied log entries to a replaceable listener.
+///
+/// It drops tokens issued by entries that were already in the log when the process started. Those
+/// tokens are treated as invalid, because it is unknown how long they have been idle.
+///
+/// Only the apply thread may call its methods, except [#tell].
 final class GivenTokens implements TokenListener {
     private final long heldBefore;
     private volatile TokenListener listener = NONE;
     private long index;
 
-    /// @param log what it held when the process started
+    /// Creates a forwarder without a listener.
+    ///
+    /// @param log the extent of the Raft log when the process started
     GivenTokens(LogExtent log) {
         this.heldBefore = log.last();
     }
 
-    /// Has a listener hear of tokens from now on.
+    /// Sets the listener that receives subsequent token events.
     void tell(TokenListener newListener) {
         listener = newListener;
     }
 
-    /// What follows comes from this log entry.
+    /// Sets the index of the log entry that causes the following events.
     void begin(long entry) {
         index = entry;
     }

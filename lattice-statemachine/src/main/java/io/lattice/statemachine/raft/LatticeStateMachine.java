@@ -41,16 +41,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The replicated state of one Raft group: applies committed batches to a [StateStore] in log order and keeps
-/// checkpoints of it for followers that were away too long.
+/// The Ratis state machine of one Raft group. It applies committed batches of commands to a
+/// [StateStore] in log order. It also keeps checkpoints (point-in-time copies of the database),
+/// which are sent as snapshots to followers that are too far behind.
 ///
-/// Applying is synchronous and happens on Ratis' updater thread. Whatever fails there ends the process through
-/// [ApplyListener#failed]: Ratis would log a failed apply and go on, and the replicas would differ from then on.
-/// The database has no log of its own; after a crash it stands at its last flush and Ratis replays the rest.
+/// Entries are applied synchronously on the apply thread (Ratis' updater thread). Any failure there
+/// terminates the process through [ApplyListener#failed]. Otherwise Ratis would log the failure and
+/// continue, and the replicas would diverge.
+///
+/// The database has no write-ahead log of its own. After a crash it is at its last flush, and Ratis
+/// replays the remaining entries.
 public final class LatticeStateMachine extends BaseStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(LatticeStateMachine.class);
 
-    /// Ratis keeps replies for a while: they carry nothing, the outcomes go through the listener.
+    /// The reply to every entry. It is empty because Ratis caches replies for a while. Outcomes are
+    /// delivered through the listener.
     private static final CompletableFuture<Message> APPLIED =
             CompletableFuture.completedFuture(Message.EMPTY);
 
@@ -65,24 +70,27 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private final GivenTokens tokens;
     private volatile ResponseHeaders headers = ResponseHeaders.REVISION_ONLY;
 
-    /// Of the last store, while there is none.
+    /// The keyspaces (per-tenant state) of the previous store, for use while no store is open.
     private volatile Keyspaces lastKeyspaces = Keyspaces.NONE;
 
     private volatile boolean closing;
     private volatile boolean installing;
 
-    /// The updater, from when it has opened a snapshot until it applies again. Null otherwise.
+    /// The apply thread, from when it has opened a snapshot until it resumes applying; otherwise
+    /// null.
     private volatile @Nullable Thread settling;
 
-    /// Null before [#initialize], and where it can't be had.
+    /// Null before [#initialize], and if the file cannot be mapped.
     private volatile @Nullable CommitMark committed;
 
     /// Null before [#initialize].
     private volatile @Nullable Path segments;
 
-    /// @param dataDirectory where the database and the checkpoints are
-    /// @param bounds of the Raft log
-    /// @param log what the log held when the process started
+    /// Creates a state machine, which opens its database when Ratis initializes it.
+    ///
+    /// @param dataDirectory the directory of the database and the checkpoints
+    /// @param bounds the retention limits of the Raft log
+    /// @param log the extent of the Raft log when the process started
     public LatticeStateMachine(
             Path dataDirectory,
             StoreOptions storeOptions,
@@ -92,7 +100,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         this(dataDirectory, storeOptions, SweepLimits.DEFAULT, bounds, log, listener);
     }
 
-    /// The same, with other limits, which must be those of all replicas.
+    /// Creates a state machine with custom limits for sweeps (large deletions that are written
+    /// incrementally). All replicas must use the same limits.
     LatticeStateMachine(
             Path dataDirectory,
             StoreOptions storeOptions,
@@ -109,7 +118,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         this.listener = listener;
     }
 
-    /// Index of the last entry in the newest complete checkpoint below a data directory, or -1. What the log lacks up to there isn't missed.
+    /// Returns the index of the last entry in the newest complete checkpoint below a data
+    /// directory, or -1 if there is none. Log entries up to that index are not needed for recovery.
     public static long checkpointIndex(Path dataDirectory) throws IOException {
         return new CheckpointStorage(dataDirectory)
                 .newest()
@@ -117,9 +127,11 @@ public final class LatticeStateMachine extends BaseStateMachine {
                 .orElse(-1L);
     }
 
-    /// The state to read from. Another object after a snapshot was installed: ask for each read.
+    /// Returns the store to read from. Installing a snapshot replaces the store, so call this
+    /// method for each read.
     ///
-    /// @throws StoreUnavailableException before [#initialize] and while a snapshot is being installed
+    /// @throws StoreUnavailableException before [#initialize] and while a snapshot is being
+    ///     installed
     public StateStore store() {
         StateStore current = store;
         if (current == null) {
@@ -128,7 +140,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         return current;
     }
 
-    /// Has what a keyspace has deleted and compacted leave the disk, also from the checkpoints. May take long.
+    /// Frees the disk space of the deleted and compacted data of a keyspace (one tenant's key-value
+    /// store), including the space held by checkpoints. May take a long time.
     public void reclaim(int keyspace) throws IOException {
         StateStore current = store();
         current.flush();
@@ -136,7 +149,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         checkpointer.renew(current);
     }
 
-    /// Sees to it that who joins the group from now on gets nearly the whole state as a checkpoint. May take seconds.
+    /// Ensures that a recent checkpoint exists, so that a member that joins the group receives
+    /// nearly the whole state as a snapshot. May take seconds.
     public void readyForNewcomer() throws IOException {
         checkpointer.readyForNewcomer(store());
     }
@@ -146,29 +160,31 @@ public final class LatticeStateMachine extends BaseStateMachine {
         return checkpointer.newHold();
     }
 
-    /// Stores the snapshots that leaders send to this node.
+    /// Returns the receiver that stores the snapshots that leaders send to this node.
     public SnapshotReceiver snapshotReceiver() {
         return storage.receiver();
     }
 
-    /// Where the changes of the state can be watched. It stays the same when the store is replaced.
+    /// Returns the hub that distributes applied changes to watchers. The hub stays the same when
+    /// the store is replaced.
     public WatchHub watches() {
         return watches;
     }
 
-    /// Has the responses to commands carry these headers. Until then they hold revisions only: while the log is replayed, nobody
-    /// waits for a response.
+    /// Sets the factory for the headers of command responses. Until then, headers contain only
+    /// revisions, which suffices because no client waits for a response during log replay.
     public void answerWith(ResponseHeaders responseHeaders) {
         headers = responseHeaders;
     }
 
-    /// The newest users and roles of a keyspace that are known here. Unlike [#store()] they can always be had.
+    /// Returns the newest users and roles of a keyspace that this node knows. Unlike [#store()],
+    /// this method also works while no store is open.
     public AuthState auth(int keyspace) {
         StateStore current = store;
         return (current == null ? lastKeyspaces : current.keyspaces()).get(keyspace).auth();
     }
 
-    /// Has a listener hear of tokens from now on, see [GivenTokens].
+    /// Sets the listener that receives subsequent auth token events. See [GivenTokens].
     public void tellOfTokens(TokenListener listener) {
         tokens.tell(listener);
     }
@@ -195,8 +211,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         return store().applied();
     }
 
-    /// The last entry that this node knew to be committed when the process before this one ended, for Ratis, which doesn't keep it; -1
-    /// if that isn't known. After [#initialize].
+    /// Returns the commit index that this node knew when its previous process ended, or -1 if it is
+    /// unknown. Ratis does not persist that index itself. Valid after [#initialize].
     public long committedBefore() {
         CommitMark mark = committed;
         return mark == null ? -1 : mark.found();
@@ -209,7 +225,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         }
     }
 
-    /// The log has to reach back to where the state stands; otherwise entries in between were lost.
+    /// Throws if the log starts later than the entry after the applied one, which means that
+    /// entries were lost.
     private void requireNoGap() throws IOException {
         long applied = applied().index();
         if (!log.isEmpty() && applied + 1 < log.first()) {
@@ -219,10 +236,12 @@ public final class LatticeStateMachine extends BaseStateMachine {
         }
     }
 
-    /// A log that ends before the state does can't be continued: Ratis would leave a gap in it. That happens when the
-    /// process died after a snapshot came into place and before Ratis had dropped what it covers, or when the state
-    /// was flushed with entries that the log had not synced. Those entries are committed and in the state, so the log
-    /// has nothing to give. Runs before Ratis opens the log.
+    /// Deletes a log that ends before the applied index, because Ratis would leave a gap when it
+    /// appends to it. Runs before Ratis opens the log.
+    ///
+    /// This happens if the process died after a snapshot was moved into place but before Ratis
+    /// purged the log that it covers. It also happens if the state was flushed with entries that
+    /// the log had not fsynced. Those entries are committed and in the state, so nothing is lost.
     private void dropOutrunLog(Path current) throws IOException {
         long applied = applied().index();
         if (log.isEmpty() || log.last() >= applied) {
@@ -239,9 +258,9 @@ public final class LatticeStateMachine extends BaseStateMachine {
         FileTrees.sync(current);
     }
 
-    /// A leader's snapshot is complete and synced. Ratis puts it in place next, and purges the log
-    /// that it covers, perhaps before [#reinitialize] runs. The updater may still apply entries
-    /// meanwhile, so the store stays open.
+    /// Prepares to install a leader's snapshot, which is complete and fsynced. Ratis next moves it
+    /// into place and purges the log that it covers, possibly before [#reinitialize] runs. The
+    /// apply thread may still apply entries meanwhile, so the store stays open.
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);
@@ -254,7 +273,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
 
-    /// Runs on the updater thread after Ratis has put a leader's snapshot in place of our snapshots folder.
+    /// Reopens the store from a leader's snapshot. Runs on the apply thread after Ratis has
+    /// replaced the snapshots folder with that snapshot.
     @Override
     public void reinitialize() throws IOException {
         LOG.info("installing a snapshot that the leader sent");
@@ -284,14 +304,16 @@ public final class LatticeStateMachine extends BaseStateMachine {
         installing = false;
     }
 
-    /// Whether a snapshot that came whole isn't in force yet. The next one must not come whole by then: Ratis forgets it if the
-    /// updater is just leaving the former one (`StateMachineUpdater.reload`, Ratis 3.3.0), and applies nothing any more.
+    /// Returns whether a completely received snapshot is still being installed. The next snapshot
+    /// must not complete during that time. If it completes while the apply thread is finishing the
+    /// previous one, Ratis forgets it and stops applying entries (`StateMachineUpdater.reload`,
+    /// Ratis 3.3.0).
     public boolean isInstalling() {
         if (installing) {
             return true;
         }
         Thread updater = settling;
-        // It has left when it waits for entries, or applies one.
+        // The thread has finished the installation once it waits for entries or applies one.
         if (updater == null || updater.getState() == Thread.State.TIMED_WAITING) {
             settling = null;
             return false;
@@ -309,9 +331,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         Optional<CheckpointStorage.Checkpoint> newest = storage.newest();
         StateStore opened = openDatabase();
         if (newest.isPresent() && newest.get().position().index() > opened.applied().index()) {
-            // A received snapshot that the last process had not yet put in place, or the one that
-            // we were just told
-            // to take.
+            // This is a received snapshot: either the one being installed, or one that the previous
+            // process did not finish installing.
             opened.close();
             storage.replaceDatabase(newest.get());
             opened = openDatabase();
@@ -319,8 +340,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         LogPosition applied = opened.applied();
         if (applied.index() >= 0
                 && (newest.isEmpty() || newest.get().position().index() < applied.index())) {
-            // Ratis replays from the latest snapshot on, so that has to be where the database
-            // stands.
+            // Ratis replays from the latest snapshot, so that must match the database's position.
             checkpointer.checkpoint(opened);
         }
         setLastAppliedTermIndex(
@@ -402,7 +422,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         listener.advanced(position);
     }
 
-    /// What the checkpointer has of this.
+    /// Gives the checkpointer access to this state machine.
     private final class Saved implements Checkpointer.Owner {
         @Override
         public boolean isInForce(StateStore saved) {
@@ -427,7 +447,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         }
     }
 
-    /// Ratis' own way to a snapshot, which nobody uses here: it would hold up applying. Reports the last one.
+    /// Returns the index of the latest checkpoint without creating one. Ratis' own snapshot
+    /// mechanism is not used, because it would block the apply thread.
     @Override
     public long takeSnapshot() {
         var latest = storage.getLatestSnapshot();
@@ -439,7 +460,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         listener.leaderChanged(newLeader == null ? null : newLeader.toString());
     }
 
-    /// Ratis calls this before each sync of the log, and counts nothing as stored before both are done.
+    /// Notifies the listener that the log is about to be fsynced. Ratis calls this before each
+    /// fsync, and treats entries as stored only after both this call and the fsync have completed.
     @Override
     public CompletableFuture<Void> flush(long index) {
         try {
@@ -455,13 +477,13 @@ public final class LatticeStateMachine extends BaseStateMachine {
         listener.failed("the Raft log can't be written", cause);
     }
 
-    /// Called before an orderly stop, or while Ratis may close the division without harm, so that what follows isn't taken for a
-    /// failure.
+    /// Declares that Ratis may close this state machine without that being reported as a failure.
+    /// Called before an orderly shutdown, or while Ratis may harmlessly close the group.
     public void expectClose() {
         closing = true;
     }
 
-    /// From now on Ratis has no reason to close the division.
+    /// Reverts [#expectClose], so that a close by Ratis is reported as a failure again.
     public void expectNoClose() {
         closing = false;
     }

@@ -12,18 +12,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// How much of the Raft log is kept, for followers that were away for a short time and for the next start.
+/// The retention policy of the Raft log. Entries are kept for the next restart and for followers
+/// that were briefly unavailable.
 ///
-/// Entries may be a million times as large as others, so the log is bounded in bytes too: it may take as much as the state, since a
-/// follower that misses more is served sooner by a snapshot, but never less or more than the bounds here.
+/// Entry sizes can differ by a factor of a million, so retention is limited in bytes as well as in
+/// entries. The byte limit is the size of the state, clamped to between 128 MiB and 512 MiB. A
+/// follower that has missed more than the size of the state catches up faster from a snapshot.
 ///
-/// More is kept for a follower that is catching up ([FollowerHold]): up to twice the size of the
-/// state or [#HELD_BYTES_MIN], whichever is more, but no more than remains free on the log's disk and
-/// no more than one entry for each [#HEAP_BYTES_PER_HELD_ENTRY] of the heap, divided among the groups
-/// that the process leads. A follower that needs more than that gets a newer snapshot.
+/// More log is kept for a follower that is catching up ([FollowerHold]), within three limits. The
+/// held log may take twice the size of the state or [#HELD_BYTES_MIN], whichever is more. It may
+/// not take more than the free space on the log's disk. It may have one entry for each
+/// [#HEAP_BYTES_PER_HELD_ENTRY] bytes of heap, with the heap divided among the groups that the
+/// process leads. A follower that needs more gets a newer snapshot.
 ///
-/// @param checkpointEntries log entries between two checkpoints
-/// @param retainedEntries newest entries that are kept, if their bytes allow it
+/// @param checkpointEntries the number of log entries between two checkpoints (Raft snapshots)
+/// @param retainedEntries the number of newest entries to keep, if they fit the byte limit
 /// @param leaderships returns how many groups this process leads
 public record LogBounds(long checkpointEntries, long retainedEntries, IntSupplier leaderships) {
     /// Log bytes between two checkpoints.
@@ -38,14 +41,15 @@ public record LogBounds(long checkpointEntries, long retainedEntries, IntSupplie
 
     private static final Pattern SEGMENT = Pattern.compile("log_(?:(\\d+)-(\\d+)|inprogress_\\d+)");
 
-    /// A file of the log that is written no more.
+    /// A log segment file that is no longer written to.
     private record Closed(long last, long bytes) {}
 
-    /// The last entry that needn't be kept, which is the last one of a segment; -1 if all are to be.
+    /// Returns the index up to which the log may be purged, or -1 if all entries must be kept. The
+    /// index is always the last one of a segment.
     ///
-    /// @param segments the folder with the log, which may change meanwhile
-    /// @param lastIndex of the log
-    /// @param stateBytes what the state takes on disk
+    /// @param segments the folder of the log, which may change concurrently
+    /// @param lastIndex the last index of the log
+    /// @param stateBytes the size of the state on disk
     /// @param held the oldest entry that a follower needs, or [FollowerHold#NONE]
     long expendable(Path segments, long lastIndex, long stateBytes, long held) throws IOException {
         long bytesMax = Math.clamp(stateBytes, RETAINED_BYTES_MIN, RETAINED_BYTES_MAX);
@@ -96,7 +100,8 @@ public record LogBounds(long checkpointEntries, long retainedEntries, IntSupplie
         try {
             return Files.size(file);
         } catch (NoSuchFileException e) {
-            // Closed, and so renamed, or purged since it was listed: the next look counts it.
+            // The segment was closed (and so renamed) or purged since it was listed. The next check
+            // counts it if it still exists.
             return 0;
         }
     }

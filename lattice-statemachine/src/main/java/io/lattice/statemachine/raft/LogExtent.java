@@ -1,18 +1,18 @@
 package io.lattice.statemachine.raft;
 
-/// What the Raft log on disk held when the process started.
+/// The range of entry indexes that the Raft log on disk contained when the process started.
 ///
-/// @param first index of its first entry; -1 if there is none
-/// @param last index of its last entry; -1 if there is none
+/// @param first the index of the first entry, or -1 if the log was empty
+/// @param last the index of the last entry, or -1 if the log was empty
 public record LogExtent(long first, long last) {
-    /// No entries.
+    /// The extent of an empty log.
     public static final LogExtent NONE = new LogExtent(-1, -1);
 
     public boolean isEmpty() {
         return last < 0;
     }
 
-    /// This and another part of the same log.
+    /// Returns the extent that covers both this one and another part of the same log.
     public LogExtent and(long otherFirst, long otherLast) {
         return new LogExtent(
                 first < 0 ? otherFirst : Math.min(first, otherFirst), Math.max(last, otherLast));

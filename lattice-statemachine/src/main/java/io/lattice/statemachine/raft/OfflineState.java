@@ -16,23 +16,26 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
-/// The state of a group that Ratis doesn't run: brings it to the end of the log, and makes it the beginning of another one. One thread.
+/// Rebuilds a Raft group's state while Ratis is not running the group, so that the state can seed
+/// another cluster. It applies the whole log to a copy of the state, and resets the copy's position
+/// to the start of a fresh log. Single-threaded.
 public final class OfflineState {
     private OfflineState() {}
 
-    /// Reads a log.
+    /// Reads the entries of a Raft log.
     @FunctionalInterface
     public interface LogReader {
-        /// Hands over its entries in order.
+        /// Passes the log's entries to the sink in order.
         void read(Consumer<LogEntryProto> sink) throws IOException;
     }
 
-    /// Applies all that a log holds, also what isn't known to be committed, and writes the result to a new store. There it stands as after the
-    /// first entry of a log, in a term before any leader's.
+    /// Applies all entries of a log, including those not known to be committed, and writes the
+    /// result to a separate store. That store's applied position is index 0 in term 0: the first
+    /// entry of a log, in a term before that of any leader.
     ///
-    /// @param directory of the group's state
-    /// @param target doesn't exist yet
-    /// @return the last entry that was applied
+    /// @param directory the directory of the group's state
+    /// @param target the directory of the resulting store, which must not exist yet
+    /// @return the position of the last entry that was applied
     public static LogPosition copyWhole(
             Path directory, StoreOptions options, LogReader log, Path target) throws IOException {
         LogPosition end;
@@ -40,9 +43,8 @@ public final class OfflineState {
         try (StateStore store = openNewest(new CheckpointStorage(directory), options)) {
             store.checkpoint(replayed);
         }
-        // In the copy: the original must stay fit for the former cluster, which may overwrite what
-        // is not
-        // committed.
+        // Replay into a copy. The original must stay usable by the former cluster, which may
+        // overwrite uncommitted entries.
         try (StateStore store = StateStore.open(replayed, options)) {
             log.read(entry -> apply(store, entry));
             end = store.applied();
@@ -52,7 +54,7 @@ public final class OfflineState {
         try (RocksStore copy = RocksStore.open(target, options)) {
             WriteBuffer buffer = copy.newBuffer();
             buffer.put(Family.META, KeyCodec.appliedPosition(), new byte[2 * Long.BYTES]);
-            // Would have a new entry of that index taken for a part of the old one.
+            // Otherwise an entry of the fresh log with that index would count as partly applied.
             buffer.delete(Family.META, KeyCodec.entryPart());
             // The former members aren't those of the new log.
             buffer.delete(Family.META, KeyCodec.agreedMembers());

@@ -5,13 +5,15 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// A thread for rare work of one Raft group, of which a node may have hundreds: it ends when it has had nothing to do for a while.
+/// Creates single-thread executors for a Raft group's infrequent background work. A node may host
+/// hundreds of groups, so the thread starts on demand and exits after 10 idle seconds.
 public final class OnDemandThread {
     private static final long IDLE_SECONDS = 10;
 
     private OnDemandThread() {}
 
-    /// Runs tasks one after the other, in their order, on a daemon thread of that name.
+    /// Returns an executor that runs tasks one at a time, in order, on a daemon thread with the
+    /// given name.
     public static ExecutorService named(String name) {
         ThreadPoolExecutor executor =
                 new ThreadPoolExecutor(

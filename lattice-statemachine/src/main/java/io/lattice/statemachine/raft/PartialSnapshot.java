@@ -19,13 +19,14 @@ import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
-/// The files of a snapshot that is being received. They outlive the process. Nothing in them is
-/// trusted: the transfer that completes the snapshot checks each file against the leader's digest.
+/// The files of a Raft snapshot that a follower has partly received. They survive a restart, so
+/// that the transfer can resume. Their content is not trusted: the transfer that completes the
+/// snapshot verifies each file against the leader's digest.
 ///
 /// Used under the lock of [SnapshotReceiver].
 ///
 /// @param folder `tmp/snapshot-from-<leader>`, which Ratis renames to `snapshots` at the end
-/// @param checkpoint the last entry in the snapshot, which names the only subfolder
+/// @param checkpoint the term and index of the snapshot's last entry, which name the only subfolder
 record PartialSnapshot(Path folder, TermIndex checkpoint) {
     /// Ratis' name for the folder of a transfer is this prefix and the transfer's id.
     private static final String RATIS_PREFIX = "snapshot-";
@@ -33,7 +34,7 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
     private static final String SOURCE_PREFIX = "from-";
     private static final Pattern FILE_NAME = Pattern.compile("\\w[\\w.-]*");
 
-    /// Returns the id under which Ratis is told of transfers from a leader.
+    /// Returns the transfer id that is passed to Ratis for all transfers from a leader.
     static String sourceOf(ByteString leader) {
         return SOURCE_PREFIX + UUID.nameUUIDFromBytes(leader.toByteArray());
     }
@@ -74,7 +75,7 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
                 Checkpoint.name(new LogPosition(checkpoint.getTerm(), checkpoint.getIndex())));
     }
 
-    /// Lists the files that can be continued: those that RocksDB never changes.
+    /// Lists the files whose transfer can resume: those that RocksDB never changes.
     Listing listing() throws IOException {
         Map<String, Long> lengths = new HashMap<>();
         for (Path file : FileTrees.list(files())) {
@@ -134,7 +135,7 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
         }
     }
 
-    /// Makes the names of the files durable. Their content is already.
+    /// Fsyncs the folders, to make the file names durable. The file contents are already durable.
     void sync() throws IOException {
         FileTrees.sync(files());
         FileTrees.sync(folder);

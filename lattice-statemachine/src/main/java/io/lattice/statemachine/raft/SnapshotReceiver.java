@@ -13,14 +13,16 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
-/// A follower's side of [SnapshotWire]: stores the chunks that a leader sends, and has Ratis install
-/// the snapshot when it is complete and synced.
+/// Receives Raft snapshots on a follower, using the resumable protocol of [SnapshotWire]. It stores
+/// the chunks that the leader sends, and lets Ratis install the snapshot once it is complete and
+/// fsynced.
 ///
-/// Ratis sees each request without its data, so it still decides whether the sender is the leader
-/// and whether the snapshot is needed. Ratis itself would write and sync under the server's lock,
-/// which holds up heartbeats and their event loop, and would begin again after every failure.
+/// Each request is also passed to Ratis, without its data, so Ratis still decides whether the
+/// sender is the leader and whether the snapshot is needed. Ratis' own receiver is not used for the
+/// data for two reasons. It writes and fsyncs under the server's lock, which blocks heartbeats and
+/// their event loop. It also restarts the transfer from scratch after every failure.
 ///
-/// Thread-safe. It handles one request at a time, on the caller's thread.
+/// Thread-safe. Requests are handled one at a time, on the caller's thread.
 public final class SnapshotReceiver {
     private final Path tmp;
     private final ReentrantLock lock = new ReentrantLock();
@@ -32,30 +34,33 @@ public final class SnapshotReceiver {
     private String requestId = "";
     private int nextRequest;
 
-    /// Ratis' own handling of a request.
+    /// Passes an `installSnapshot` request to Ratis' own handler.
     @FunctionalInterface
     public interface Installer {
         InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request)
                 throws IOException;
     }
 
+    /// Creates a receiver.
+    ///
     /// @param tmp the folder from which Ratis moves a complete snapshot into place
     SnapshotReceiver(Path tmp) {
         this.tmp = tmp;
     }
 
-    /// Deletes all that the last process left in the folder, except a snapshot that can be continued.
+    /// Deletes everything that the previous process left in the folder, except a partial snapshot
+    /// whose transfer can resume.
     void recover() throws IOException {
         partial = PartialSnapshot.recover(tmp);
     }
 
-    /// Whether a partial snapshot is on disk that a state at this entry doesn't need any more.
+    /// Returns whether a partial snapshot exists that is obsolete at the given applied index.
     boolean isOvertakenBy(long applied) {
         PartialSnapshot current = partial;
         return current != null && current.checkpoint().getIndex() <= applied;
     }
 
-    /// Deletes the partial snapshot if the state has reached it by the log.
+    /// Deletes the partial snapshot if log replication has brought the state up to it.
     void discardOvertaken(long applied) throws IOException {
         lock.lock();
         try {
@@ -105,7 +110,8 @@ public final class SnapshotReceiver {
         }
     }
 
-    /// To Ratis, each request is the first one of a transfer into the partial snapshot's folder.
+    /// Strips a request of its data, and presents it to Ratis as the first request of a transfer
+    /// into the partial snapshot's folder.
     private static InstallSnapshotRequestProto withoutData(
             InstallSnapshotRequestProto request, boolean done) {
         return request.toBuilder()
@@ -144,13 +150,15 @@ public final class SnapshotReceiver {
         for (FileChunkProto file : chunk.getFileChunksList()) {
             target.write(file);
         }
-        // Only now: after a failure, the remaining requests of this transfer are out of order.
+        // Incremented last, so that after a failure the rest of this transfer is out of order.
         nextRequest++;
         return target;
     }
 
-    /// Files from another node are useless: its database has other files under the same names. A
-    /// leader that begins with data doesn't continue transfers.
+    /// Starts a transfer, keeping the partial snapshot if the transfer can resume it. Files from
+    /// another node are discarded, because its database has different files under the same names.
+    /// They are also discarded if the first request has data, because such a leader does not resume
+    /// transfers.
     private void begin(InstallSnapshotRequestProto request) throws IOException {
         SnapshotChunkProto chunk = request.getSnapshotChunk();
         PartialSnapshot current = partial;

@@ -16,30 +16,32 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
-/// What the sender and the receiver of a snapshot agree on.
+/// Defines the protocol for resumable snapshot transfers from a leader to a follower.
 ///
-/// A snapshot travels on Ratis' `installSnapshot` stream, as the chunks of a checkpoint's files. The
-/// last chunk of each file carries the MD5 digest of the whole file. To continue a broken transfer,
-/// two requests without chunks come first:
+/// A snapshot is sent on Ratis' `installSnapshot` stream, as chunks of the files of a RocksDB
+/// checkpoint. The last chunk of each file carries the MD5 digest of the whole file. So that an
+/// interrupted transfer can resume, two requests without chunks are sent first:
 ///
 /// 1. The response to request 0 lists what the follower has already received from this leader.
 /// 2. Request 1 lists the files of the checkpoint that the leader has then chosen. The follower
 ///    deletes all others.
 ///
-/// The leader begins each file where the follower's copy ends. A [Listing] is a field that Ratis
-/// doesn't know, so a node that only has Ratis' protocol ignores it and gets or sends whole files.
+/// The leader starts each file at the offset where the follower's copy ends. A [Listing] travels in
+/// a protobuf field that Ratis does not know. A node that speaks only Ratis' protocol therefore
+/// ignores it, and receives or sends whole files.
 public final class SnapshotWire {
-    /// Less than half of the collector's smallest region, so that a chunk is an ordinary object.
+    /// The size of a chunk. It is less than half of the garbage collector's smallest region, so
+    /// that a chunk is not a humongous object.
     public static final int CHUNK_BYTES = 256 << 10;
 
     private static final int LISTING_FIELD = 1000;
 
     private SnapshotWire() {}
 
-    /// Files of a checkpoint.
+    /// A list of a checkpoint's files with their lengths, exchanged to resume a transfer.
     ///
-    /// @param checkpoint the last entry in the checkpoint
-    /// @param lengths bytes by file name
+    /// @param checkpoint the term and index of the last entry in the checkpoint
+    /// @param lengths the length of each file in bytes, by file name
     public record Listing(TermIndex checkpoint, Map<String, Long> lengths) {
         /// Returns the listing that a request or response carries, or null.
         public static @Nullable Listing of(Message message) throws InvalidProtocolBufferException {
@@ -72,7 +74,8 @@ public final class SnapshotWire {
         }
     }
 
-    /// Digests the first bytes of a file, and leaves the file's position behind them.
+    /// Returns the MD5 digest state of the first `length` bytes of a file, and leaves the file
+    /// positioned after them.
     public static MessageDigest digest(RandomAccessFile file, long length) throws IOException {
         MessageDigest digest = MD5FileUtil.newMD5();
         byte[] buffer = new byte[(int) Math.min(length, CHUNK_BYTES)];
