@@ -6,10 +6,11 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
-/// Walks a key interval of one column family in ascending order. Owned by one thread, closed by it.
+/// Iterates in ascending order over a key interval of one RocksDB column family. One thread owns
+/// and closes it.
 ///
-/// The upper bound is given to RocksDB rather than checked here, so that a scan does not wade through what was deleted
-/// behind its end.
+/// The upper bound is passed to RocksDB rather than checked here, so that a scan does not step
+/// through the tombstones beyond its end.
 public final class Cursor implements AutoCloseable {
     private static final byte[] NOTHING = new byte[0];
 
@@ -24,7 +25,8 @@ public final class Cursor implements AutoCloseable {
         this.upperBound = upperBound;
     }
 
-    /// Whether the cursor is on an entry. False at the end; a read error is thrown, never taken for the end.
+    /// Returns whether the cursor is on an entry, or false at the end. A read error is thrown and
+    /// never mistaken for the end.
     public boolean valid() {
         if (iterator.isValid()) {
             return true;
@@ -37,7 +39,7 @@ public final class Cursor implements AutoCloseable {
         return false;
     }
 
-    /// Moves to the next entry. Only when [#valid()].
+    /// Moves to the next entry. Requires [#valid()] to be true.
     public void next() {
         iterator.next();
     }
@@ -52,29 +54,30 @@ public final class Cursor implements AutoCloseable {
         iterator.seekForPrev(key);
     }
 
-    /// The key under the cursor, a copy of its own.
+    /// Returns a copy of the current key.
     public byte[] key() {
         return iterator.key();
     }
 
-    /// The value under the cursor, a copy of its own.
+    /// Returns a copy of the current value.
     public byte[] value() {
         return iterator.value();
     }
 
-    /// The beginning of the value under the cursor, at most `bytes` of it, a copy of its own. Spares copying a large value.
+    /// Returns a copy of at most the first `bytes` bytes of the current value. This avoids copying
+    /// a large value.
     public byte[] valueStart(int bytes) {
         byte[] start = new byte[bytes];
         valueBytes = iterator.value(start);
         return valueBytes < bytes ? Arrays.copyOf(start, valueBytes) : start;
     }
 
-    /// Bytes of the value under the cursor.
+    /// Returns the length of the current value in bytes.
     public int valueLength() {
         return iterator.value(NOTHING);
     }
 
-    /// Bytes of the whole value whose beginning [#valueStart(int)] returned last.
+    /// Returns the full length of the value whose prefix [#valueStart(int)] returned last.
     public int valueBytes() {
         return valueBytes;
     }

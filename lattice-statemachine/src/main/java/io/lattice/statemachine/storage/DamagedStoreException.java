@@ -1,10 +1,12 @@
 package io.lattice.statemachine.storage;
 
-/// What a record needs isn't there, or isn't what it was.
+/// Signals corruption in the store: data that a stored record depends on is missing or has changed.
 public final class DamagedStoreException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
-    /// @param what in words
+    /// Creates the exception.
+    ///
+    /// @param what a description of the damage
     public DamagedStoreException(String what) {
         super("the store is damaged: " + what);
     }

@@ -1,6 +1,8 @@
 package io.lattice.statemachine.storage;
 
-/// The column families. Every key in them begins with the four-byte big-endian keyspace id, see [KeyCodec].
+/// The RocksDB column families of the store. Every key in them begins with the four-byte big-endian
+/// id of its keyspace (one tenant's key-value store); see [KeyCodec]. A *record* is one version of
+/// a key: its value and a header with its revisions, version and lease.
 ///
 /// | family | key after the keyspace | value |
 /// |---|---|---|
@@ -11,16 +13,19 @@ package io.lattice.statemachine.storage;
 /// | [#LEASE_KEYS] | lease id, user key | nothing; for each live record that has a lease |
 /// | [#META] | tag (, name) | counters of the keyspace; under keyspace 0 those of the store |
 ///
-/// A value is written twice at a put: to CURRENT, where reads want it beside its key, and to EVENTS, where it stays when it is
-/// superseded. A large one is in EVENTS only. EVENTS is written in key order, which costs RocksDB little: no search on insert, no
-/// rewriting in compactions. To supersede a record thus needs the old record's header only. VERSIONS is where a read at an older
-/// revision enters EVENTS.
+/// A put writes its value twice. The copy in CURRENT serves reads, which need the value next to its
+/// key. The copy in EVENTS remains after the value is superseded, so superseding a record needs
+/// only the old record's header. A large value is stored in EVENTS only.
+///
+/// EVENTS is written in key order, which is cheap for RocksDB: inserts need no search, and
+/// compactions rewrite nothing. VERSIONS is the index through which a read at an older revision
+/// finds its record in EVENTS.
 ///
 /// RocksDB's own `default` family stays empty.
 public enum Family {
-    /// Live records: nearly every read is one lookup or one contiguous scan here.
+    /// The live record of each key. Nearly every read is one lookup or one contiguous scan here.
     CURRENT(0, "current"),
-    /// Places in a key's history, for reads at an older revision.
+    /// An index into each key's history, for reads at an older revision.
     VERSIONS(1, "versions"),
     /// Changes in revision order, for older revisions, watches, compaction and hashing.
     EVENTS(2, "events"),
@@ -28,7 +33,7 @@ public enum Family {
     META(3, "meta"),
     /// Leases, with deadlines in replicated time.
     LEASES(4, "leases"),
-    /// The keys that go with a lease.
+    /// The keys that are attached to each lease.
     LEASE_KEYS(5, "lease_keys");
 
     private final int slot;
@@ -39,12 +44,12 @@ public enum Family {
         this.familyName = familyName;
     }
 
-    /// Its place in arrays that hold something for each family.
+    /// Returns the family's index in arrays that have one element per family.
     int slot() {
         return slot;
     }
 
-    /// The name on disk.
+    /// Returns the family's name on disk.
     String familyName() {
         return familyName;
     }

@@ -14,23 +14,24 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Files and folders that survive a power loss, and deleting whole trees; the JDK does neither in one call.
+/// File system helpers that create, replace and fsync files and folders so that they survive a
+/// power loss, and that delete directory trees. The JDK has no single call for either.
 public final class FileTrees {
     private FileTrees() {}
 
-    /// Makes a folder and what is missing above it, so that they survive a power loss.
+    /// Creates a folder and its missing parents so that they survive a power loss.
     public static void createDirectories(Path folder) throws IOException {
         create(folder);
     }
 
-    /// As [#createDirectories], but only this user may enter the folder.
+    /// Creates a folder like [#createDirectories], but accessible only to its owner.
     public static void createPrivateDirectory(Path folder) throws IOException {
         create(
                 folder,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
-    /// Groups that are opened side by side may do the same.
+    /// Creates a folder durably. Raft groups that open concurrently may create the same folder.
     private static void create(Path folder, FileAttribute<?>... attributes) throws IOException {
         if (Files.isDirectory(folder)) {
             return;
@@ -45,13 +46,13 @@ public final class FileTrees {
         }
     }
 
-    /// Replaces a file, so that a crash leaves the content from before or this one.
+    /// Replaces a file atomically and durably. A crash leaves either the old or the given content.
     public static void replace(Path file, String content) throws IOException {
         Path scratch = file.resolveSibling(file.getFileName() + ".tmp");
         replace(file, content.getBytes(StandardCharsets.UTF_8), scratch);
     }
 
-    /// Replaces a file in the same way, through the given temporary file in the same folder.
+    /// Replaces a file atomically and durably, through the given temporary file in the same folder.
     public static void replace(Path file, byte[] content, Path scratch) throws IOException {
         try {
             Files.write(scratch, content);
@@ -62,7 +63,7 @@ public final class FileTrees {
         }
     }
 
-    /// Moves a synced file over another one in the same folder, in one step that survives a power loss.
+    /// Renames an fsynced file over another one in the same folder, atomically and durably.
     public static void moveOver(Path scratch, Path file) throws IOException {
         Files.move(
                 scratch, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -93,8 +94,9 @@ public final class FileTrees {
         }
     }
 
-    /// Makes one file's content, or one folder's entries, survive a power loss. An interrupt, which would close the file, waits until
-    /// that is done: libraries interrupt their threads when nobody needs them any more.
+    /// Fsyncs one file's content or one folder's entries. An interrupt, which would close the file,
+    /// is deferred until the fsync is done. This matters because libraries interrupt their threads
+    /// when they no longer need them.
     public static void sync(Path path) throws IOException {
         boolean interrupted = Thread.interrupted();
         try {
@@ -108,7 +110,7 @@ public final class FileTrees {
         }
     }
 
-    /// Returns false if an interrupt came in between.
+    /// Attempts an fsync, and returns false if it was interrupted.
     private static boolean isSynced(Path path) throws IOException {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             channel.force(true);
@@ -118,7 +120,7 @@ public final class FileTrees {
         }
     }
 
-    /// Makes everything below `root`, and the folders themselves, survive a power loss.
+    /// Fsyncs `root` and all files and folders below it.
     public static void syncAll(Path root) throws IOException {
         List<Path> tree;
         try (Stream<Path> paths = Files.walk(root)) {

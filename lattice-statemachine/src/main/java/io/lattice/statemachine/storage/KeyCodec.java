@@ -6,19 +6,21 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/// Builds and takes apart the keys of the column families; the table is in [Family]. All integers are big-endian, so
-/// that byte order is numeric order.
+/// Encodes and decodes the RocksDB keys of all column families. [Family] lists the layouts. Every
+/// key begins with the id of its keyspace (one tenant's key-value store). All integers are
+/// big-endian, so that byte order equals numeric order.
 ///
-/// A `versions` key must keep user keys in order although a revision follows them, and one user key may be a prefix of
-/// another: a zero byte in it becomes `00 FF` and `00 00` ends it. The revision is stored inverted, newest first, so that
-/// "the newest at or before R" is one seek. For keyspace 1, key `61 00`, revision 5.2:
+/// A `versions` key must sort by user key, although a revision follows the user key and one user
+/// key may be a prefix of another. A zero byte in the user key is therefore escaped as `00 FF`, and
+/// `00 00` terminates it. The revision is stored inverted, newest first, so that one seek finds the
+/// newest version at or before a revision. For keyspace 1, key `61 00`, revision 5.2:
 ///
 ///     00000001 61 00FF 0000 FFFFFFFFFFFFFFFA FFFFFFFD
 public final class KeyCodec {
-    /// Bytes of the keyspace id in front of every key.
+    /// The length in bytes of the keyspace id that prefixes every key.
     public static final int PREFIX_BYTES = 4;
 
-    /// The keyspace id of what belongs to the store as a whole; no tenant has it.
+    /// The keyspace id of store-wide metadata. No tenant has this id.
     public static final int STORE_KEYSPACE = 0;
 
     private static final int LEASE_BYTES = PREFIX_BYTES + Long.BYTES;
@@ -41,7 +43,7 @@ public final class KeyCodec {
     private static final byte TAG_USER = 21;
     private static final byte TAG_ROLE = 22;
 
-    /// From here on the tags of what there may be many of.
+    /// Tags from this value on mark entries that can be very numerous.
     private static final byte TAG_WRITTEN_AGAIN = 32;
 
     private static final byte TAG_DELETED_EARLY = 33;
@@ -53,19 +55,20 @@ public final class KeyCodec {
 
     private KeyCodec() {}
 
-    /// The keyspace id that a key begins with.
+    /// Returns the keyspace id that a key begins with.
     public static int keyspaceOf(byte[] key) {
         return getInt(key, 0);
     }
 
-    /// The lowest possible key of a keyspace.
+    /// Returns the lowest possible key of a keyspace.
     public static byte[] keyspaceStart(int keyspace) {
         byte[] key = new byte[PREFIX_BYTES];
         putInt(key, 0, keyspace);
         return key;
     }
 
-    /// The first key behind a keyspace. Ids are unsigned; the highest one is never given out.
+    /// Returns the first key after a keyspace. Ids are unsigned, and the highest one is never
+    /// assigned.
     public static byte[] keyspaceEnd(int keyspace) {
         if (keyspace == -1) {
             throw new IllegalArgumentException("keyspace id 4294967295 is reserved");
@@ -73,7 +76,7 @@ public final class KeyCodec {
         return keyspaceStart(keyspace + 1);
     }
 
-    /// The key of a user key's live record.
+    /// Returns the `current` key under which a user key's live record is stored.
     public static byte[] current(int keyspace, ByteString userKey) {
         byte[] key = new byte[PREFIX_BYTES + userKey.size()];
         putInt(key, 0, keyspace);
@@ -81,12 +84,12 @@ public final class KeyCodec {
         return key;
     }
 
-    /// The part that all `versions` keys of one user key share, made from its `current` key.
+    /// Returns the prefix of all `versions` keys of one user key, given its `current` key.
     public static byte[] versionsPrefix(byte[] currentKey) {
         return escape(currentKey, 0);
     }
 
-    /// The key of the record that `currentKey` had at a revision.
+    /// Returns the `versions` key of the record that `currentKey` had at a revision.
     public static byte[] version(byte[] currentKey, long main, int sub) {
         byte[] key = escape(currentKey, REVISION_BYTES);
         putLong(key, key.length - REVISION_BYTES, ~main);
@@ -94,19 +97,19 @@ public final class KeyCodec {
         return key;
     }
 
-    /// Where to seek for the newest record of `currentKey` at or before a main revision.
+    /// Returns the seek target for the newest record of `currentKey` at or before a main revision.
     public static byte[] newestVersionAt(byte[] currentKey, long main) {
         return version(currentKey, main, Integer.MAX_VALUE);
     }
 
-    /// The first possible key behind all versions of `currentKey`.
+    /// Returns the first possible key after all versions of `currentKey`.
     public static byte[] behindVersions(byte[] currentKey) {
         byte[] key = escape(currentKey, 0);
         key[key.length - 1] = 1;
         return key;
     }
 
-    /// The `current` key that a `versions` key belongs to.
+    /// Returns the `current` key that a `versions` key belongs to.
     public static byte[] currentOfVersion(byte[] versionKey) {
         int end = versionKey.length - REVISION_BYTES - TERMINATOR_BYTES;
         int zeros = 0;
@@ -132,17 +135,17 @@ public final class KeyCodec {
         return key;
     }
 
-    /// The main revision in a `versions` key.
+    /// Returns the main revision in a `versions` key.
     public static long mainOfVersion(byte[] versionKey) {
         return ~getLong(versionKey, versionKey.length - REVISION_BYTES);
     }
 
-    /// The sub-revision in a `versions` key.
+    /// Returns the sub-revision in a `versions` key.
     public static int subOfVersion(byte[] versionKey) {
         return ~getInt(versionKey, versionKey.length - Integer.BYTES);
     }
 
-    /// The key of the event at a revision.
+    /// Returns the `events` key of the change at a revision.
     public static byte[] event(int keyspace, long main, int sub) {
         byte[] key = new byte[PREFIX_BYTES + REVISION_BYTES];
         putInt(key, 0, keyspace);
@@ -151,17 +154,17 @@ public final class KeyCodec {
         return key;
     }
 
-    /// The main revision in an `events` key.
+    /// Returns the main revision in an `events` key.
     public static long mainOfEvent(byte[] eventKey) {
         return getLong(eventKey, PREFIX_BYTES);
     }
 
-    /// The sub-revision in an `events` key.
+    /// Returns the sub-revision in an `events` key.
     public static int subOfEvent(byte[] eventKey) {
         return getInt(eventKey, PREFIX_BYTES + Long.BYTES);
     }
 
-    /// `leases`: a lease. Also what its `lease_keys` begin with.
+    /// Returns the `leases` key of a lease, which is also the prefix of its `lease_keys` keys.
     public static byte[] lease(int keyspace, long lease) {
         byte[] key = new byte[LEASE_BYTES];
         putInt(key, 0, keyspace);
@@ -169,12 +172,12 @@ public final class KeyCodec {
         return key;
     }
 
-    /// The lease id in a `leases` or `lease_keys` key.
+    /// Returns the lease id in a `leases` or `lease_keys` key.
     public static long leaseOf(byte[] key) {
         return getLong(key, PREFIX_BYTES);
     }
 
-    /// `lease_keys`: that the key with this `current` key goes with a lease.
+    /// Returns the `lease_keys` key that attaches the given `current` key to a lease.
     public static byte[] leaseKey(long lease, byte[] currentKey) {
         byte[] key = new byte[currentKey.length + Long.BYTES];
         System.arraycopy(currentKey, 0, key, 0, PREFIX_BYTES);
@@ -184,13 +187,13 @@ public final class KeyCodec {
         return key;
     }
 
-    /// Where the `lease_keys` of a lease end, exclusively.
+    /// Returns the exclusive upper bound of a lease's `lease_keys` keys.
     public static byte[] leaseKeysEnd(int keyspace, long lease) {
-        // Ids are unsigned in their order here; the one behind the highest is in the next keyspace.
+        // Ids sort as unsigned here, so the bound for the highest id is in the next keyspace.
         return lease == -1 ? keyspaceEnd(keyspace) : lease(keyspace, lease + 1);
     }
 
-    /// The `current` key in a `lease_keys` key.
+    /// Returns the `current` key in a `lease_keys` key.
     public static byte[] currentOfLeaseKey(byte[] leaseKey) {
         byte[] key = new byte[leaseKey.length - Long.BYTES];
         System.arraycopy(leaseKey, 0, key, 0, PREFIX_BYTES);
@@ -198,17 +201,17 @@ public final class KeyCodec {
         return key;
     }
 
-    /// `meta`: the version of the layout.
+    /// Returns the `meta` key of the storage format version.
     public static byte[] formatVersion() {
         return meta(STORE_KEYSPACE, TAG_FORMAT);
     }
 
-    /// `meta`: the last log position whose effect the store holds.
+    /// Returns the `meta` key of the last log position that was applied to the store.
     public static byte[] appliedPosition() {
         return meta(STORE_KEYSPACE, TAG_APPLIED);
     }
 
-    /// `meta`: what a member published about itself.
+    /// Returns the `meta` key of the information that a member published about itself.
     public static byte[] member(String nodeId) {
         return named(STORE_KEYSPACE, TAG_MEMBER, nodeId);
     }
@@ -222,41 +225,46 @@ public final class KeyCodec {
         return key;
     }
 
-    /// Whether a `meta` key is one of [#member(String)].
+    /// Returns whether a `meta` key was created by [#member(String)].
     public static boolean isMember(byte[] metaKey) {
         return keyspaceOf(metaKey) == STORE_KEYSPACE && metaKey[PREFIX_BYTES] == TAG_MEMBER;
     }
 
-    /// `meta`: the feature level that the cluster has agreed on, once it isn't 0.
+    /// Returns the `meta` key of the cluster's agreed feature level. It is absent while the level
+    /// is 0.
     public static byte[] featureLevel() {
         return meta(STORE_KEYSPACE, TAG_LEVEL);
     }
 
-    /// `meta`: who the members are, once they were changed.
+    /// Returns the `meta` key of the cluster's member list. It is absent until the membership
+    /// changes.
     public static byte[] agreedMembers() {
         return meta(STORE_KEYSPACE, TAG_AGREED_MEMBERS);
     }
 
-    /// `meta`: the time by which leases expire.
+    /// Returns the `meta` key of the replicated clock by which leases expire.
     public static byte[] leaseClock() {
         return meta(STORE_KEYSPACE, TAG_LEASE_CLOCK);
     }
 
-    /// `meta`: how much of a log entry is applied that is written in parts.
+    /// Returns the `meta` key that records the progress of a log entry that is written in parts.
     public static byte[] entryPart() {
         return meta(STORE_KEYSPACE, TAG_PART);
     }
 
-    /// `meta`: that a key was created in a range that is being deleted, before its turn came.
+    /// Returns the `meta` key that marks a key as created inside the range of a sweep before the
+    /// sweep reached it. A sweep is a large range deletion that is written incrementally.
     ///
-    /// @param main revision of the deletion
-    /// @param sub of its first key
-    /// @param currentKey the key; the end of the keyspace for where these entries end
+    /// @param main the main revision of the deletion
+    /// @param sub the sub-revision of the deletion's first key
+    /// @param currentKey the `current` key, or the end of the keyspace to get the upper bound of
+    ///     these markers
     public static byte[] writtenAgain(int keyspace, long main, int sub, byte[] currentKey) {
         return swept(TAG_WRITTEN_AGAIN, keyspace, main, sub, currentKey);
     }
 
-    /// `meta`: that a key of a deletion was deleted before its turn; parameters as in [#writtenAgain].
+    /// Returns the `meta` key that marks a key of a sweep as deleted before the sweep reached it.
+    /// The parameters are as in [#writtenAgain].
     public static byte[] deletedEarly(int keyspace, long main, int sub, byte[] currentKey) {
         return swept(TAG_DELETED_EARLY, keyspace, main, sub, currentKey);
     }
@@ -273,12 +281,12 @@ public final class KeyCodec {
         return key;
     }
 
-    /// Whether a `meta` key is one of [#writtenAgain] or [#deletedEarly].
+    /// Returns whether a `meta` key was created by [#writtenAgain] or [#deletedEarly].
     public static boolean isSwept(byte[] metaKey) {
         return metaKey[PREFIX_BYTES] >= TAG_WRITTEN_AGAIN;
     }
 
-    /// The `current` key in such a key.
+    /// Returns the `current` key in a key created by [#writtenAgain] or [#deletedEarly].
     public static byte[] currentOfSwept(byte[] sweptKey) {
         byte[] key = new byte[sweptKey.length - SWEPT_BYTES + PREFIX_BYTES];
         System.arraycopy(sweptKey, 0, key, 0, PREFIX_BYTES);
@@ -286,57 +294,61 @@ public final class KeyCodec {
         return key;
     }
 
-    /// `meta`: the deletions of many keys that are still being written.
+    /// Returns the `meta` key of the list of unfinished sweeps.
     public static byte[] sweeps() {
         return meta(STORE_KEYSPACE, TAG_SWEEPS);
     }
 
-    /// `meta`: the newest revision of a keyspace.
+    /// Returns the `meta` key of a keyspace's newest revision.
     public static byte[] revision(int keyspace) {
         return meta(keyspace, TAG_REVISION);
     }
 
-    /// `meta`: the revision below which a keyspace answers "compacted".
+    /// Returns the `meta` key of a keyspace's compact revision, below which reads fail as
+    /// compacted.
     public static byte[] compactRevision(int keyspace) {
         return meta(keyspace, TAG_COMPACT_REVISION);
     }
 
-    /// `meta`: the revision up to which a keyspace's superseded records are physically gone.
+    /// Returns the `meta` key of the revision up to which a keyspace's superseded records have been
+    /// physically deleted.
     public static byte[] compacted(int keyspace) {
         return meta(keyspace, TAG_COMPACTED);
     }
 
-    /// `meta`: the alarms of a keyspace that stand.
+    /// Returns the `meta` key of a keyspace's active alarms.
     public static byte[] alarms(int keyspace) {
         return meta(keyspace, TAG_ALARMS);
     }
 
-    /// `meta`: whether a keyspace's users and roles count, and their revision.
+    /// Returns the `meta` key of a keyspace's auth revision and of whether authentication is
+    /// enabled.
     public static byte[] authMark(int keyspace) {
         return meta(keyspace, TAG_AUTH);
     }
 
-    /// Whether a keyspace's `meta` key is [#authMark], or one of [#authUser] or [#authRole].
+    /// Returns whether a keyspace's `meta` key was created by [#authMark], [#authUser] or
+    /// [#authRole].
     public static boolean isAuth(byte[] metaKey) {
         return metaKey[PREFIX_BYTES] >= TAG_AUTH && metaKey[PREFIX_BYTES] <= TAG_ROLE;
     }
 
-    /// `meta`: a user.
+    /// Returns the `meta` key of a user.
     public static byte[] authUser(int keyspace, String name) {
         return named(keyspace, TAG_USER, name);
     }
 
-    /// Whether a keyspace's `meta` key is one of [#authUser].
+    /// Returns whether a keyspace's `meta` key was created by [#authUser].
     public static boolean isAuthUser(byte[] metaKey) {
         return metaKey[PREFIX_BYTES] == TAG_USER;
     }
 
-    /// `meta`: a role.
+    /// Returns the `meta` key of a role.
     public static byte[] authRole(int keyspace, String name) {
         return named(keyspace, TAG_ROLE, name);
     }
 
-    /// Whether a keyspace's `meta` key is one of [#authRole].
+    /// Returns whether a keyspace's `meta` key was created by [#authRole].
     public static boolean isAuthRole(byte[] metaKey) {
         return metaKey[PREFIX_BYTES] == TAG_ROLE;
     }

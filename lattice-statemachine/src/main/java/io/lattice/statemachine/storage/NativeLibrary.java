@@ -7,19 +7,20 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
-/// Loads RocksDB's native library. A distribution has it in `lib/native`, which is on
+/// Loads RocksDB's native library. A Lattice distribution ships it in `lib/native`, which is on
 /// `java.library.path`, so a node needs no temporary directory.
 ///
-/// Without a distribution the library is unpacked from its jar. RocksDB by itself would leave that
-/// file of 17 MB behind whenever the process is killed.
+/// Outside a distribution, the library is unpacked from its jar, loaded and deleted at once.
+/// RocksDB's own loader would leave that 17 MB file behind whenever the process is killed.
 final class NativeLibrary {
     private static boolean loaded;
 
     private NativeLibrary() {}
 
-    /// Loads the library, once in a process, and leaves no file.
+    /// Loads the library once per process, and leaves no temporary file.
     ///
-    /// @throws StorageException if it has to be unpacked and `java.io.tmpdir` can't take it
+    /// @throws StorageException if the library has to be unpacked and cannot be written to
+    ///     `java.io.tmpdir`
     @SuppressWarnings("restricted") // The launcher enables native access.
     static synchronized void load() {
         if (loaded) {
@@ -30,7 +31,7 @@ final class NativeLibrary {
         } catch (UnsatisfiedLinkError notInstalled) {
             loadFromJar(notInstalled);
         }
-        // Finds it loaded, and takes note.
+        // RocksDB finds the library already loaded, and records that.
         RocksDB.loadLibrary();
         loaded = true;
     }
@@ -41,7 +42,7 @@ final class NativeLibrary {
             try {
                 NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
             } finally {
-                // The process goes on with what it has mapped.
+                // The library stays mapped after its file is deleted.
                 FileTrees.delete(directory);
             }
         } catch (IOException e) {

@@ -2,11 +2,12 @@ package io.lattice.statemachine.storage;
 
 import java.io.Serial;
 
-/// A disk would have to be read for what was asked of memory only. Says nothing about the store, and costs no trace.
+/// Signals that a read that was restricted to memory would need disk I/O. It does not indicate a
+/// problem with the store. It has no stack trace, so it is cheap to throw.
 public final class NotInMemoryException extends RuntimeException {
     @Serial private static final long serialVersionUID = 1;
 
-    /// Made where the reading ends.
+    /// Creates the exception, at the point where the read is abandoned.
     public NotInMemoryException() {
         super("a disk would have to be read", null, false, false);
     }

@@ -3,8 +3,9 @@ package io.lattice.statemachine.storage;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 
-/// Reads a snapshot for a walk over much that nobody reads again soon: nothing that it reads goes into the block cache. Owned by one
-/// thread, which closes it before it gives up the snapshot.
+/// Reads a store snapshot without filling RocksDB's block cache. It is meant for large scans of
+/// data that is unlikely to be read again soon. One thread owns it, and must close it before
+/// releasing the snapshot.
 public final class PassingReader implements StoreReader, AutoCloseable {
     private final RocksStore store;
     private final ReadOptions options;

@@ -6,22 +6,27 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/// Live records of keys that were read lately, so that reading one again costs no search in RocksDB.
+/// Caches the live records (value and MVCC metadata) of recently read keys, so that repeated reads
+/// need no RocksDB lookup.
 ///
-/// What it answers is exactly what the store holds at the reader's view. Log entries are numbered: an entry's writes reach the
-/// cache before any view shows them, so a cached record is at least as new as every view, and one that is newer than the view
-/// at hand, because its entry is just being applied, is not answered. Readers bring in what they had to look up, the applying
-/// thread only replaces what is there. A reader that is late must not bring in what an entry has replaced meanwhile; the
-/// applying thread therefore announces an entry before it touches any key ([#begin]), and both sides look at a key under the
-/// key's lock.
+/// A hit is exactly what the store holds in the reader's view, the snapshot that it reads from.
+/// Each cached record is tagged with a log index. An entry's writes reach the cache before any view
+/// shows them, so a cached record is never stale for any view. A record that is newer than the
+/// reader's view, for example because its entry is still being applied, counts as a miss.
 ///
-/// Bounded in bytes; when it is full, something is dropped that the hand points at. Any thread, but [#begin] and [#replace]
-/// only the applying one.
+/// Readers insert the records that they had to look up. The apply thread only replaces or removes
+/// records that are already cached. A slow reader must not insert a record that an entry has
+/// overwritten meanwhile. To prevent that, the apply thread announces each entry before it touches
+/// any key ([#begin]), and both sides update a key under that key's lock.
+///
+/// The cache is bounded in bytes. When it is full, a rotating index evicts slots in turn. Any
+/// thread may use it, but only the apply thread may call [#begin] and [#replace].
 public final class RecordCache {
-    /// Larger records are read from the store: it is the search that costs, and they would push many others out.
+    /// Larger records are not cached. The cache mainly saves the lookup, and a large record would
+    /// evict many others.
     private static final int RECORD_BYTES_MAX = 16 << 10;
 
-    /// Of an entry and its arrays, beside what is in them.
+    /// Heap overhead of an entry and its arrays, excluding their content.
     private static final int OVERHEAD_BYTES = 80;
 
     private static final int SLOT_BYTES_EXPECTED = 256;
@@ -42,7 +47,7 @@ public final class RecordCache {
         private final byte[] key;
         private final byte[] record;
 
-        /// Of the last log entry that the record is known to include.
+        /// The index of the last log entry that the record is known to reflect.
         private final long index;
 
         Entry(byte[] key, byte[] record, long index) {
@@ -56,7 +61,9 @@ public final class RecordCache {
         }
     }
 
-    /// @param bytesMax heap that the records may take; 0 for no cache
+    /// Creates an empty cache.
+    ///
+    /// @param bytesMax the heap that the records may use; 0 disables the cache
     public RecordCache(long bytesMax) {
         this.bytesMax = bytesMax;
         int wanted = Math.clamp(bytesMax / SLOT_BYTES_EXPECTED, 2, 1 << 24);
@@ -66,7 +73,7 @@ public final class RecordCache {
         Arrays.setAll(locks, _ -> new Object());
     }
 
-    /// The key's live record as of a log entry, or null if the cache can't tell.
+    /// Returns the key's live record as of a log index, or null on a cache miss.
     public byte @Nullable [] find(byte[] key, long index) {
         int hash = hash(key);
         Entry found = slots.get(firstSlot(hash));
@@ -79,7 +86,8 @@ public final class RecordCache {
         return found.index <= index ? found.record : null;
     }
 
-    /// Keeps the live record that a reader found in the store as of a log entry, unless a later one may have changed it.
+    /// Caches the live record that a reader found in the store as of a log index, unless a later
+    /// entry may have changed it.
     public void offer(byte[] key, byte[] record, long index) {
         if (record.length > RECORD_BYTES_MAX || bytesMax == 0) {
             return;
@@ -92,13 +100,14 @@ public final class RecordCache {
             set(slotToFill(hash), new Entry(key, record, index));
         }
         while (bytes.get() > bytesMax) {
-            // Under no lock: what is dropped is looked up in the store again.
+            // Eviction needs no lock, because an evicted record is just read from the store again.
             set(hand.getAndIncrement() & mask, null);
         }
     }
 
-    /// An empty one of the key's two slots, or now the one, now the other. Whoever has to give way finds its other slot empty
-    /// sooner or later; if it were always the first that is taken, two keys would drive each other out for ever.
+    /// Returns an empty one of the key's two slots, or else one of them pseudo-randomly. An evicted
+    /// key thus finds its other slot empty sooner or later. If the first slot were always chosen,
+    /// two keys could evict each other forever.
     private int slotToFill(int hash) {
         int first = firstSlot(hash);
         int second = secondSlot(hash);
@@ -108,7 +117,7 @@ public final class RecordCache {
         if (slots.get(second) == null) {
             return second;
         }
-        // Half of the turns, in an order that no load keeps step with.
+        // Choose each slot half of the time, in a sequence that no workload follows.
         return turns.getAndIncrement() * 0x9E3779B9 < 0 ? first : second;
     }
 
@@ -117,9 +126,9 @@ public final class RecordCache {
         applying = index;
     }
 
-    /// Notes what the announced entry made of a key.
+    /// Updates or removes a key's cached record after the announced entry has changed the key.
     ///
-    /// @param record null if the key was deleted
+    /// @param record the written record, or null if the key was deleted
     public void replace(byte[] key, byte @Nullable [] record, long index) {
         int hash = hash(key);
         synchronized (lock(hash)) {
@@ -134,12 +143,13 @@ public final class RecordCache {
         }
     }
 
-    /// Bytes of heap that the records take.
+    /// Returns the heap that the records use, in bytes.
     long bytes() {
         return bytes.get();
     }
 
-    /// The slot that holds the key, or -1. Caller holds the key's lock, or another key's record may come between.
+    /// Returns the slot that holds the key, or -1. The caller holds the key's lock. Another key's
+    /// record may still take the slot concurrently.
     private int slotOf(byte[] key, int hash) {
         int first = firstSlot(hash);
         if (holds(first, key)) {

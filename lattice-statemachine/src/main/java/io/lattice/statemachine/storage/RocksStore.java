@@ -31,11 +31,14 @@ import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
-/// One RocksDB database in one directory, written in atomic batches without a log of its own.
+/// Wraps one RocksDB database in one directory. Writes are atomic batches, and RocksDB's
+/// write-ahead log is disabled.
 ///
-/// Any thread may call anything but [#close()], which the owner calls once. What is written is visible at once, and durable
-/// after the next flush, all families at the same batch boundary: reopening after a crash shows the state after some earlier
-/// batch, whole.
+/// A write is visible at once and durable after the next flush. All column families are flushed at
+/// the same batch boundary, so after a crash the database reopens in the complete state after some
+/// earlier batch.
+///
+/// Any thread may call any method except [#close()], which the owner calls once.
 public final class RocksStore implements StoreReader, AutoCloseable {
     private static final long CLOSE_WAIT_MS = 30_000;
 
@@ -51,12 +54,12 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     private final Object snapshotLock = new Object();
     private int openSnapshots;
 
-    /// Held for reading by the slow calls of other threads, for writing by [#close()].
+    /// Slow calls from other threads hold the read lock, and [#close()] takes the write lock.
     private final ReadWriteLock lifecycle = new ReentrantReadWriteLock();
 
     private boolean closed;
 
-    /// What [#reclaim] has under way, to be cut short by closing. Guards `closing`.
+    /// The compactions that [#reclaim] has in flight, which closing cancels. Also guards `closing`.
     private final Set<CompactRangeOptions> reclaiming =
             Collections.newSetFromMap(new IdentityHashMap<>());
 
@@ -77,14 +80,15 @@ public final class RocksStore implements StoreReader, AutoCloseable {
 
     /// Opens the database in `directory`, creating both if absent.
     ///
-    /// @throws StorageException if another process holds it, if it holds something else, or if it can't be read
+    /// @throws StorageException if another process has locked it, if it is not a Lattice store, or
+    ///     if it cannot be read
     public static RocksStore open(Path directory, StoreOptions options) {
         return open(directory, options, false);
     }
 
-    /// Opens a database to look at it, without taking its lock or changing a byte.
+    /// Opens a database read-only, without taking its lock or changing any file.
     ///
-    /// @throws StorageException if there is none or it can't be read
+    /// @throws StorageException if there is no database or it cannot be read
     public static RocksStore openReadOnly(Path directory, StoreOptions options) {
         return open(directory, options, true);
     }
@@ -125,7 +129,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         return new StorageException("cannot open the store in " + directory + ": " + found, cause);
     }
 
-    /// An empty batch for this store.
+    /// Returns an empty write batch for this store.
     public WriteBuffer newBuffer() {
         return new WriteBuffer(familyIds);
     }
@@ -159,7 +163,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         return cursor(family, liveOptions, lower, upper, false);
     }
 
-    /// Freezes the newest state. The caller holds the first reference.
+    /// Returns a snapshot of the newest state. The caller holds its first reference.
     public StoreSnapshot snapshot() {
         synchronized (snapshotLock) {
             openSnapshots++;
@@ -178,7 +182,9 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// @throws NotInMemoryException if the options allow no reading from a disk, and it would take that
+    /// Returns the value of a key, or null if there is none.
+    ///
+    /// @throws NotInMemoryException if a disk read is needed and the options forbid it
     byte @Nullable [] get(Family family, ReadOptions options, byte[] key) {
         try {
             return database.get(familyHandles[family.slot()], options, key);
@@ -229,8 +235,9 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// Writes a consistent copy of the store, as hard links where the file system allows, into `target`, which must not
-    /// exist. Durable when this returns. Safe beside writes: the copy ends at some batch boundary.
+    /// Writes a consistent copy of the store into `target`, which must not exist, using hard links
+    /// where the file system allows. The copy is durable when this method returns. Concurrent
+    /// writes are safe: the copy ends at some batch boundary.
     public void checkpoint(Path target) {
         lifecycle.readLock().lock();
         try {
@@ -255,7 +262,8 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// Tables were synced when they were written; the small files beside them and the directories are not.
+    /// Fsyncs a checkpoint's small files and directories. Tables were fsynced when they were
+    /// written.
     private static void syncCheckpoint(Path target) throws IOException {
         try (Stream<Path> files = Files.list(target)) {
             for (Path file : files.filter(f -> !f.toString().endsWith(".sst")).toList()) {
@@ -269,18 +277,18 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// Bytes of all live tables and memtables.
+    /// Returns the size of all table files and memtables, in bytes.
     public long sizeBytes() {
         return total("rocksdb.total-sst-files-size") + total("rocksdb.cur-size-all-mem-tables");
     }
 
-    /// Bytes of live data, as far as RocksDB can estimate it without reading.
+    /// Returns RocksDB's estimate of the size of the live data, in bytes, without reading it.
     public long liveBytes() {
         return total("rocksdb.estimate-live-data-size") + total("rocksdb.cur-size-all-mem-tables");
     }
 
-    /// How many keys a family has, as far as RocksDB can estimate it without reading: keys that were written over count
-    /// again until they are compacted.
+    /// Returns RocksDB's estimate of the number of keys in a family, without reading them.
+    /// Overwritten keys count repeatedly until they are compacted.
     public long estimatedKeys(Family family) {
         lifecycle.readLock().lock();
         try {
@@ -294,10 +302,11 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// About how many bytes the keys from `lower` to below `upper` take in all families: those of tables to a block's
-    /// accuracy, those still in memory by the average size of what is there, whosever it is.
+    /// Estimates the size in bytes of the keys in `[lower, upper)` over all families. The estimate
+    /// for table files is accurate to a block. The estimate for memtables uses the average size of
+    /// all their entries, including those outside the range.
     ///
-    /// @param memory whether what is still in memory counts
+    /// @param memory whether to include the memtables
     public long rangeBytes(byte[] lower, byte[] upper, boolean memory) {
         long total = 0;
         lifecycle.readLock().lock();
@@ -321,15 +330,16 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         return total;
     }
 
-    /// Has what was deleted between `lower` and `upper` leave the disk, now rather than when RocksDB gets to it. May take
-    /// long. What a snapshot still shows stays until this is called again. [#close()] cuts it short.
+    /// Frees the disk space of deleted data between `lower` and `upper` by running a manual RocksDB
+    /// compaction. May take a long time. Data that a snapshot still references stays until this
+    /// method is called again. [#close()] cancels the compaction.
     public void reclaim(byte[] lower, byte[] upper) {
         lifecycle.readLock().lock();
         try (CompactRangeOptions options =
                 new CompactRangeOptions()
                         .setExclusiveManualCompaction(false)
-                        // Else what a snapshot has kept in the last level would stay there for
-                        // good.
+                        // Otherwise data that a snapshot has kept in the last level would stay
+                        // there forever.
                         .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)) {
             try {
                 for (ColumnFamilyHandle handle : familyHandles) {
@@ -385,10 +395,11 @@ public final class RocksStore implements StoreReader, AutoCloseable {
                 cause);
     }
 
-    /// Closes the database after the last snapshot is given back and running checkpoints are through; RocksDB flushes what is only in memory.
+    /// Closes the database once all snapshots are released and running checkpoints have finished.
+    /// RocksDB flushes the memtables.
     ///
-    /// @throws StorageException if readers hold snapshots for longer than 30 s: freeing the database under them would crash
-    ///     the process
+    /// @throws StorageException if readers hold snapshots for longer than 30 s; freeing the
+    ///     database while they read would crash the process
     @Override
     public void close() {
         synchronized (reclaiming) {

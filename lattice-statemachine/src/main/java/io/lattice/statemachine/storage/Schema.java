@@ -18,7 +18,8 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.TablePropertiesCollectorFactory;
 
-/// How the column families are laid out in RocksDB, and the native objects that must live as long as the database.
+/// Configures the RocksDB database and its column families. It owns the native objects (options,
+/// block cache and Bloom filter) that must live as long as the database.
 final class Schema implements AutoCloseable {
     private static final int BLOOM_BITS_PER_KEY = 10;
     private static final int BLOCK_BYTES = 8 << 10;
@@ -29,13 +30,15 @@ final class Schema implements AutoCloseable {
     private static final int OPENING_THREADS = 2;
     private static final long SHARD_BYTES_MIN = 32L << 20;
 
-    /// By so much the list of tables grows on the disk. The default takes 4 MiB for each store.
+    /// The preallocation step of RocksDB's MANIFEST file, which lists the tables. The default would
+    /// take 4 MiB per store.
     private static final long MANIFEST_STEP_BYTES = 64L << 10;
 
     private static final String NEVER_SECONDS = "4294967295";
 
-    /// A table with so many deletions among neighbours, half of all, is compacted before its turn: whoever reads a range passes
-    /// over each. More than a flush has where clients delete keys one by one.
+    /// A table is compacted early if it has this many tombstones within a window of twice as many
+    /// entries, because range reads must skip each tombstone. The number is higher than one flush
+    /// contains when clients delete keys one by one.
     private static final int DELETIONS_MAX = 1 << 15;
 
     private final Cache cache;
@@ -53,9 +56,8 @@ final class Schema implements AutoCloseable {
                 new DBOptions()
                         .setCreateIfMissing(true)
                         .setCreateMissingColumnFamilies(true)
-                        // The Raft log is the write-ahead log; without one of its own RocksDB must
-                        // flush all families
-                        // at one point in time, or a restart would see half of an entry.
+                        // The Raft log is the write-ahead log. Without its own, RocksDB must flush
+                        // all families atomically, or a restart would see half of an entry.
                         .setAtomicFlush(true)
                         .setMaxBackgroundJobs(options.backgroundThreads())
                         .setMaxOpenFiles(options.maxOpenFiles())
@@ -63,9 +65,9 @@ final class Schema implements AutoCloseable {
                         .setMaxFileOpeningThreads(OPENING_THREADS)
                         .setManifestPreallocationSize(MANIFEST_STEP_BYTES)
                         .setDbWriteBufferSize(options.memtableBytes())
-                        // One apply thread writes: the plain memtable insert is cheaper than the
-                        // concurrent one, and
-                        // finds the place of ascending event keys at once.
+                        // There is a single writer, the apply thread. The plain memtable insert is
+                        // cheaper than the concurrent one, and places ascending event keys without
+                        // a search.
                         .setAllowConcurrentMemtableWrite(false)
                         .setEnableWriteThreadAdaptiveYield(false)
                         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
@@ -79,8 +81,8 @@ final class Schema implements AutoCloseable {
         }
     }
 
-    /// Into two to the power of how many parts the cache is divided. RocksDB would make parts too small for the filters and indexes
-    /// of tables that earlier versions wrote as one block each.
+    /// Returns the base-2 logarithm of the number of cache shards. RocksDB's default shards would
+    /// be too small for the single-block filters and indexes of tables written by earlier versions.
     private static int shardBits(long cacheBytes) {
         return Math.max(0, Long.SIZE - 1 - Long.numberOfLeadingZeros(cacheBytes / SHARD_BYTES_MIN));
     }
@@ -89,7 +91,7 @@ final class Schema implements AutoCloseable {
         return database;
     }
 
-    /// RocksDB's `default` family first, then [Family] in its order.
+    /// Returns the descriptors: RocksDB's `default` family first, then each [Family] in order.
     List<ColumnFamilyDescriptor> descriptors() {
         return descriptors;
     }
@@ -105,8 +107,10 @@ final class Schema implements AutoCloseable {
         cache.close();
     }
 
-    /// By default RocksDB writes tables anew that reached the last level without a merge, only to save the sequence numbers in
-    /// them. Tables of events always get there so: they would all be written twice. RocksDB's API for Java has no setter.
+    /// Returns options that keep RocksDB from rewriting bottommost tables. By default it rewrites
+    /// tables that reached the last level without a merge, only to drop their sequence numbers.
+    /// Event tables always get there that way, so they would all be written twice. RocksDB's Java
+    /// API has no setter for this option.
     private static ColumnFamilyOptions unrewritten() {
         Properties properties = new Properties();
         properties.setProperty("bottommost_file_compaction_delay", NEVER_SECONDS);
@@ -118,8 +122,8 @@ final class Schema implements AutoCloseable {
         return options;
     }
 
-    /// The same options, with tables that are compacted once they hold many deletions. RocksDB's API for Java takes that for all options
-    /// of a database only.
+    /// Returns the given options, extended so that tables with many tombstones are compacted.
+    /// RocksDB's Java API accepts this setting only on the combined options of a database.
     private ColumnFamilyOptions tidied(ColumnFamilyOptions family) {
         try (family;
                 Options all = new Options(database, family)) {
@@ -128,8 +132,11 @@ final class Schema implements AutoCloseable {
         }
     }
 
-    /// @param sought whether keys that aren't there are often looked for. A filter spares the search in a memtable then, and takes its
-    ///     share of all memtables' bytes, which are touched when the memtable is made
+    /// Adds a column family.
+    ///
+    /// @param sought whether lookups of absent keys are frequent. If so, a Bloom filter avoids the
+    ///     memtable search. The filter's size is a fraction of the total memtable budget, and its
+    ///     memory is touched when the memtable is created
     private void add(String name, StoreOptions options, boolean sought) {
         BlockBasedTableConfig table =
                 new BlockBasedTableConfig()

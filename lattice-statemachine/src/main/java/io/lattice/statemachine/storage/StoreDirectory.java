@@ -16,11 +16,13 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/// What may lie where a store is to be opened.
+/// Checks, before a store is opened, that its directory holds either no database or a Lattice
+/// database.
 final class StoreDirectory {
     private StoreDirectory() {}
 
-    /// Fails if a directory has a database that isn't Lattice's, or the rest of one. An empty one is right.
+    /// Throws if a directory holds a database that is not Lattice's, or the remains of a database.
+    /// An empty directory is accepted.
     static void requireOwn(Path directory) throws IOException, RocksDBException {
         if (!Files.exists(directory.resolve("CURRENT"))) {
             requireNoTables(directory);
@@ -49,8 +51,9 @@ final class StoreDirectory {
         }
     }
 
-    /// Whether nothing has ever been written there: RocksDB makes one family after the other, and a process may end meanwhile. It
-    /// makes the rest when the store is opened.
+    /// Returns whether the database has never been written to. RocksDB creates column families one
+    /// by one, and a process may die in between. RocksDB creates the missing ones when the store is
+    /// opened.
     private static boolean isUntouched(Path directory, Set<String> families)
             throws RocksDBException {
         List<ColumnFamilyDescriptor> descriptors =
@@ -69,7 +72,8 @@ final class StoreDirectory {
         }
     }
 
-    /// RocksDB would quietly begin an empty database beside tables whose `CURRENT` file is gone.
+    /// Throws if there are table files. RocksDB would silently create an empty database next to
+    /// tables whose `CURRENT` file is missing.
     private static void requireNoTables(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return;

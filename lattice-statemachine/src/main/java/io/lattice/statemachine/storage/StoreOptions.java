@@ -1,15 +1,18 @@
 package io.lattice.statemachine.storage;
 
-/// Memory and threads of one store. They change speed and footprint only, never what is stored.
+/// The memory, thread and open-file limits of one RocksDB-backed store. They affect only speed and
+/// footprint, never the stored data.
 ///
-/// @param blockCacheBytes cache of uncompressed table blocks, indexes and filters, shared by all column families
-/// @param memtableBytes writes held in memory over all column families before they are flushed; also bounds how much of
-///     the Raft log a restart replays
-/// @param recordCacheBytes heap for live records that were read lately; 0 for none
-/// @param headerCacheEntries keys whose newest header is kept for the next put, a power of two, at least 8; 128 bytes each
-/// @param backgroundThreads threads for flushes and compactions, at least 2; all stores of a process
-///     share them
-/// @param maxOpenFiles table files kept open
+/// @param blockCacheBytes the size of the cache for uncompressed table blocks, indexes and filters,
+///     which all column families share
+/// @param memtableBytes the size of the writes held in memory, over all column families, before a
+///     flush; also limits how much of the Raft log a restart replays
+/// @param recordCacheBytes the heap for caching recently read live records; 0 disables that cache
+/// @param headerCacheEntries the number of keys whose newest record header (MVCC metadata) is
+///     cached for the next put; a power of two, at least 8; each takes 128 bytes
+/// @param backgroundThreads the number of threads for flushes and compactions, at least 2; all
+///     stores of a process share them
+/// @param maxOpenFiles the number of table files kept open
 public record StoreOptions(
         long blockCacheBytes,
         long memtableBytes,
@@ -21,7 +24,7 @@ public record StoreOptions(
     private static final int OPEN_FILES_MIN = 64;
     private static final int HEADER_BYTES = 128;
 
-    /// Refuses sizes with which RocksDB would stall or thrash.
+    /// Rejects sizes with which RocksDB would stall or thrash.
     public StoreOptions {
         requireAtLeast("blockCacheBytes", blockCacheBytes, MIB);
         requireAtLeast("memtableBytes", memtableBytes, MIB);
@@ -31,9 +34,9 @@ public record StoreOptions(
         requireAtLeast("maxOpenFiles", maxOpenFiles, OPEN_FILES_MIN);
     }
 
-    /// For one Raft group on a small machine: 256 MiB cache, 128 MiB memtables, 2 threads and 1,024
-    /// files. Records get an eighth of the heap, at most 64 MiB, and headers up to a twelfth, at
-    /// most 32 MiB.
+    /// Returns the options for one Raft group on a small machine: a 256 MiB block cache, 128 MiB of
+    /// memtables, 2 threads and 1,024 files. The record cache gets an eighth of the heap, at most
+    /// 64 MiB. The header cache gets up to a twelfth, at most 32 MiB.
     public static StoreOptions defaults() {
         long heap = Runtime.getRuntime().maxMemory();
         long records = Math.min(64 * MIB, heap / 8);
@@ -41,12 +44,14 @@ public record StoreOptions(
         return new StoreOptions(256 * MIB, 128 * MIB, records, headers, 2, 1024);
     }
 
-    /// For one of several Raft groups in a process: its part of what [#defaults] gives one, but at least 8 MiB cache, 8 MiB
-    /// memtables, 1 MiB for records, 4,096 headers and 128 files, or 64 if the process may have few open.
+    /// Returns the options for one of several Raft groups in a process. Each group gets an equal
+    /// fraction of [#defaults], but at least an 8 MiB block cache, 8 MiB of memtables, 1 MiB for
+    /// records, 4,096 headers and 128 files. If `tables` is low, the number of files can drop to
+    /// 64.
     ///
-    /// @param groups how many there are, it included
-    /// @param tables files that the stores may keep open together
-    /// @param threads for the flushes and compactions of all stores together
+    /// @param groups the number of groups, including this one
+    /// @param tables the number of files that all stores together may keep open
+    /// @param threads the number of threads for the flushes and compactions of all stores together
     public static StoreOptions shared(int groups, int tables, int threads) {
         StoreOptions all = defaults();
         return new StoreOptions(

@@ -6,17 +6,18 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.Snapshot;
 
-/// A frozen state of the store, shared by many readers. It begins with one reference, that of its maker; each reader
-/// takes one with [#tryAcquire()] and gives it back with [#release()]. The last one out frees the native snapshot.
+/// A reference-counted RocksDB snapshot that many readers share. It starts with one reference, held
+/// by its creator. Each reader takes a reference with [#tryAcquire()] and returns it with
+/// [#release()]. Releasing the last reference frees the native snapshot.
 ///
-/// Any thread. Reading without holding a reference is a use after free.
+/// Any thread may use it. Reading without holding a reference is a use after free.
 public final class StoreSnapshot implements StoreReader {
     private final RocksStore store;
     private final Snapshot snapshot;
     private final ReadOptions options;
     private final AtomicInteger references = new AtomicInteger(1);
 
-    /// Made by the first reader who needs it, freed with the snapshot.
+    /// Options for memory-only reads. Created on first use and freed with the snapshot.
     private volatile @Nullable ReadOptions memoryOptions;
 
     StoreSnapshot(RocksStore store, Snapshot snapshot, ReadOptions options) {
@@ -25,7 +26,8 @@ public final class StoreSnapshot implements StoreReader {
         this.options = options;
     }
 
-    /// Takes a reference, unless the last one is already gone: then the caller looks for a newer snapshot.
+    /// Takes a reference. Returns false if the snapshot is already freed, in which case the caller
+    /// must get a newer one.
     public boolean tryAcquire() {
         int seen = references.get();
         while (seen > 0) {
@@ -37,7 +39,7 @@ public final class StoreSnapshot implements StoreReader {
         return false;
     }
 
-    /// Gives a reference back.
+    /// Releases a reference.
     public void release() {
         int left = references.decrementAndGet();
         if (left == 0) {
@@ -71,14 +73,15 @@ public final class StoreSnapshot implements StoreReader {
         return store.cursor(family, options, lower, upper, false);
     }
 
-    /// A reader of the same state that leaves the block cache as it is.
+    /// Returns a reader of this snapshot that does not fill the block cache.
     public PassingReader passing() {
         return new PassingReader(store, options);
     }
 
-    /// The value of a key for threads that may not wait for a disk: from memtables and cached blocks.
+    /// Returns the value of a key from memtables and cached blocks only, for threads that must not
+    /// block on disk I/O.
     ///
-    /// @throws NotInMemoryException if a disk would have to be read
+    /// @throws NotInMemoryException if a disk read is needed
     public byte @Nullable [] getInMemory(Family family, byte[] key) {
         return store.get(family, memoryOptions(), key);
     }

@@ -2,12 +2,16 @@ package io.lattice.statemachine.storage;
 
 import java.util.Arrays;
 
-/// Collects the writes of one atomic batch. Owned by one thread; reusable after [#clear()].
+/// Collects the writes of one atomic RocksDB batch. One thread owns it, and can reuse it after
+/// [#clear()].
 ///
-/// It builds RocksDB's own batch representation (`db/write_batch.cc`) in one Java array: a call into native code for every
-/// put costs more than the put, so the whole batch crosses over at once. Layout: 8 bytes sequence (RocksDB fills it in), 4
-/// bytes count, little-endian; then for each write a tag, the family's id, the key and for a put the value, each with its
-/// length as a varint.
+/// It builds RocksDB's own batch representation (`db/write_batch.cc`) in one Java array. A native
+/// call for each put would cost more than the put itself, so the whole batch is passed to RocksDB
+/// at once.
+///
+/// The layout starts with an 8-byte sequence number, which RocksDB fills in, and a 4-byte count,
+/// little-endian. Each write follows as a tag, the column family's id, the key and, for a put, the
+/// value. Keys and values are prefixed with their length as a varint.
 public final class WriteBuffer {
     private static final int HEADER_BYTES = 12;
     private static final int COUNT_AT = 8;
@@ -52,17 +56,17 @@ public final class WriteBuffer {
         appendTagAndKey(TAG_DELETE, family, key);
     }
 
-    /// The number of writes collected.
+    /// Returns the number of writes collected.
     public int count() {
         return count;
     }
 
-    /// Where the batch ends now, to go back to with [#truncate(int, int)].
+    /// Returns the current length of the batch, for a later rollback with [#truncate(int, int)].
     public int length() {
         return length;
     }
 
-    /// Drops everything written since `length` and `count` were read.
+    /// Rolls the batch back to an earlier [#length()] and [#count()].
     public void truncate(int toLength, int toCount) {
         if (toLength < HEADER_BYTES || toLength > length || toCount > count) {
             throw new IllegalArgumentException(
@@ -72,7 +76,7 @@ public final class WriteBuffer {
         count = toCount;
     }
 
-    /// Empties the batch, and lets go of the memory of an unusually large one.
+    /// Empties the batch, and frees its buffer if that has grown unusually large.
     public void clear() {
         length = HEADER_BYTES;
         count = 0;

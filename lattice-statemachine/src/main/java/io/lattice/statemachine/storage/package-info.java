@@ -1,7 +1,9 @@
-/// The only package that touches RocksDB: opening, column families, key layout, reads, atomic batches,
-/// checkpoints. Any thread may read; batches come from the apply thread and the compactor. It knows bytes and
-/// families, not revisions or requests, and it never decides anything: every RocksDB failure leaves it as a
-/// [StorageException].
+/// Wraps RocksDB: opening a database, column families, key layout, reads, atomic write batches and
+/// checkpoints. No other production package uses RocksDB directly.
+///
+/// Any thread may read. Batches are written by the apply thread and the compactor. This package
+/// deals in bytes and column families, and does not interpret revisions or requests. It does not
+/// handle failures: every RocksDB failure is thrown as a [StorageException].
 @NullMarked
 package io.lattice.statemachine.storage;
 
