@@ -3,20 +3,23 @@ package io.lattice.statemachine.txn;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.Requester;
 
-/// Who asks for a read, as far as that is known before it is known which state answers. Any thread.
+/// The client of a read request, before its credentials have been resolved to a user. Resolution is
+/// deferred until the state that serves the read is known, so that it uses that state's users and
+/// roles. Any thread may use it.
 @FunctionalInterface
 public interface Caller {
-    /// Says nothing about itself.
+    /// A client that presents no credentials.
     Caller UNKNOWN = auth -> Requester.NOBODY;
 
-    /// Finds out who that is by the users of the state that answers. Asked only while they count.
+    /// Resolves the client to a user of the state that serves the read. Called only while
+    /// authentication is enabled.
     ///
-    /// @throws RefusalException if it names itself wrongly
+    /// @throws RefusalException if the client's credentials are invalid
     Requester in(AuthState auth);
 
-    /// What it may do by that state.
+    /// Returns the client's permissions in the given auth state.
     ///
-    /// @throws RefusalException as [#in]
+    /// @throws RefusalException as in [#in]
     default Permissions permissions(AuthState auth) {
         return new Permissions(auth, auth.enabled() ? in(auth) : Requester.NOBODY);
     }

@@ -21,13 +21,17 @@ final class Compares {
     /// Null until the first compare over a range is needed.
     private @Nullable Set<Compare> failedRanges;
 
+    /// Creates an evaluator.
+    ///
     /// @param request the outermost transaction
     Compares(KeyReader reader, TxnRequest request) {
         this.reader = reader;
         this.request = request;
     }
 
-    /// @param compares of the transaction or of one nested in it
+    /// Returns whether all given compares hold.
+    ///
+    /// @param compares the compares of the transaction or of one nested in it
     boolean allHold(List<Compare> compares) {
         for (Compare compare : compares) {
             if (!holds(compare)) {
@@ -52,7 +56,9 @@ final class Compares {
                         : reader.header(key));
     }
 
-    /// @param record null for a missing key
+    /// Returns whether a compare holds for one key's record.
+    ///
+    /// @param record the stored record, or null for a missing key
     static boolean holdsFor(Compare compare, byte @Nullable [] record) {
         if (record == null && compare.getTarget() == CompareTarget.VALUE) {
             return false;
@@ -63,7 +69,7 @@ final class Compares {
             case NOT_EQUAL -> order != 0;
             case GREATER -> order > 0;
             case LESS -> order < 0;
-            // etcd lets a result it does not know hold.
+            // In etcd, a compare with an unknown operator holds.
             case UNRECOGNIZED -> true;
         };
     }

@@ -4,7 +4,8 @@ import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
 import org.jspecify.annotations.Nullable;
 
-/// Reads by another reader, as one whose scans are watched does.
+/// A key reader that delegates to another one. Subclasses override methods to intercept reads, for
+/// example to limit or cancel scans.
 public abstract class ForwardingReader implements KeyReader {
     private final KeyReader reader;
 

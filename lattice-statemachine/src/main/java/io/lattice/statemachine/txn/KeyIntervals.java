@@ -5,7 +5,8 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A set of keys given as intervals [begin, end), kept disjoint so that a lookup is one step whatever was added.
+/// A set of keys, stored as half-open intervals `[begin, end)`. Overlapping intervals are merged
+/// when they are added, so a membership test is always a single tree lookup.
 final class KeyIntervals {
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();

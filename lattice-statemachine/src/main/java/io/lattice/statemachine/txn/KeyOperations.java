@@ -11,11 +11,13 @@ import io.lattice.statemachine.mvcc.WriteTxn;
 import io.lattice.statemachine.storage.KeyCodec;
 import org.jspecify.annotations.Nullable;
 
-/// Puts and deletes, alone or inside a transaction. Responses are built only if someone wants them.
+/// Executes Put and DeleteRange operations, standalone or inside a transaction. A response is built
+/// only if the caller passes a builder for it.
 public final class KeyOperations {
     private KeyOperations() {}
 
-    /// What a put would be refused for in the state that the reader sees: first the lease, then the missing key.
+    /// Returns the error for a put in the reader's state, or null if the put is valid. A missing
+    /// lease is reported before a missing key.
     static @Nullable Refusal check(KeyReader reader, PutRequest request, LeaseLookup leases) {
         if (request.getLease() != 0 && !leases.exists(reader.keyspace(), request.getLease())) {
             return Refusal.LEASE_NOT_FOUND;
@@ -27,9 +29,10 @@ public final class KeyOperations {
         return reader.header(key) == null ? Refusal.KEY_NOT_FOUND : null;
     }
 
-    /// Puts a key. Refuses, without a change, only an `ignore_*` whose key is missing.
+    /// Puts a key and returns null. If the request has `ignore_value` or `ignore_lease` and the key
+    /// is missing, changes nothing and returns the error.
     ///
-    /// @param room for the response
+    /// @param room the memory budget for the response
     public static @Nullable Refusal put(
             WriteTxn txn,
             PutRequest request,
@@ -66,7 +69,7 @@ public final class KeyOperations {
 
     /// Deletes a key or a range.
     ///
-    /// @param room for the response
+    /// @param room the memory budget for the response
     public static void delete(
             WriteTxn txn,
             DeleteRangeRequest request,

@@ -1,8 +1,10 @@
 package io.lattice.statemachine.txn;
 
-/// What a put needs to know about leases. Apply thread only; must answer from replicated state alone.
+/// Lets a put check that its lease exists. Called only on the apply thread. The result must depend
+/// on replicated state alone.
 @FunctionalInterface
 public interface LeaseLookup {
-    /// Whether a lease with this non-zero id exists in the keyspace.
+    /// Returns whether a lease with this non-zero id exists in the keyspace (one tenant's key-value
+    /// store).
     boolean exists(int keyspace, long lease);
 }

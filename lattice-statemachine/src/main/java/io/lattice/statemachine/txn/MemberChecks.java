@@ -10,15 +10,19 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// What changes of the members are refused for, as in etcd's `server/etcdserver/server.go` and `api/membership/cluster.go`. Pure.
+/// Validates cluster membership changes by the rules of etcd's `server/etcdserver/server.go` and
+/// `api/membership/cluster.go`. Each check returns the etcd error, or null if the change is
+/// allowed. The checks have no side effects.
 ///
-/// @param members those before the change
-/// @param started whether a node has told about itself, by its node id
+/// @param members the members before the change
+/// @param started tests, by node id, whether a node has started, that is, has published its member
+///     information
 public record MemberChecks(AgreedMembers members, Predicate<String> started) {
     /// etcd's default of `--max-learners`.
     private static final int LEARNERS_MAX = 1;
 
-    /// Whether enough voters have started that the cluster has a majority after the change. A learner isn't asked for.
+    /// Checks that the started voters form a quorum after the change. Adding or removing a learner
+    /// always passes.
     public @Nullable Refusal checkStarted(ChangeMembers change) {
         boolean enough =
                 switch (change.getChangeCase()) {
@@ -30,7 +34,7 @@ public record MemberChecks(AgreedMembers members, Predicate<String> started) {
         return enough ? null : Refusal.NOT_ENOUGH_STARTED_MEMBERS;
     }
 
-    /// Whether the change makes sense.
+    /// Checks that the change is valid for the current members: ids, peer URLs and learner rules.
     public @Nullable Refusal checkChange(ChangeMembers change) {
         return switch (change.getChangeCase()) {
             case ADD -> checkAdd(change.getAdd());
@@ -94,7 +98,8 @@ public record MemberChecks(AgreedMembers members, Predicate<String> started) {
         return voters().stream().filter(this::isStarted).count();
     }
 
-    /// A lone node may always get a second one.
+    /// Returns whether a voter may be added. A running single-node cluster may always add a second
+    /// one.
     private boolean mayAddVoter() {
         long ready = startedVoters();
         int after = voters().size() + 1;

@@ -6,7 +6,8 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Walks a transaction through both branches and all nesting.
+/// Visits the compares and operations of a transaction, in both branches and in all nested
+/// transactions.
 final class NestedTxns {
     private NestedTxns() {}
 

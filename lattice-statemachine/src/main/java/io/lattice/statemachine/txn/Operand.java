@@ -6,7 +6,8 @@ import io.lattice.proto.etcdserverpb.Compare.CompareTarget;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import org.jspecify.annotations.Nullable;
 
-/// One side of a compare: a value, or the number that the compare's target names.
+/// One side of a transaction's compare: either a key's value, or a number (version, create
+/// revision, mod revision or lease id), depending on the compare's target.
 record Operand(long number, ByteString value) implements Comparable<Operand> {
     private static final Operand ZERO = of(0);
 

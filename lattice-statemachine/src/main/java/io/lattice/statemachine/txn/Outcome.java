@@ -2,22 +2,25 @@ package io.lattice.statemachine.txn;
 
 import com.google.protobuf.Message;
 
-/// What became of one command. Every replica comes to the same one.
+/// The result of applying one command from the Raft log. Whether the command takes effect is the
+/// same on every replica.
 public sealed interface Outcome {
-    /// The command took effect.
+    /// The outcome of a command that took effect.
     ///
-    /// @param response the response message of the command's RPC. For a `publish_member` command the command itself
-    /// @param revision the keyspace's newest revision right after the command
+    /// @param response the response message of the command's RPC; for a `publish_member` command,
+    ///     the command itself
+    /// @param revision the newest revision of the keyspace (the tenant's key-value store) right
+    ///     after the command
     record Applied(Message response, long revision) implements Outcome {}
 
-    /// The command took effect, and its response is too large to be made while the log is applied. Who wants it has the state asked for it,
-    /// by `QueryExecutor.applied`.
+    /// The outcome of a command that took effect, but whose response is too large to build on the
+    /// apply thread. `QueryExecutor.applied` reconstructs the response from the MVCC history.
     ///
     /// @param before the keyspace's newest revision right before the command
     record Unanswered(long before) implements Outcome {}
 
-    /// The command changed nothing.
+    /// The outcome of a command that was rejected and changed nothing.
     ///
-    /// @param refusal what to answer
+    /// @param refusal the error to return to the client
     record Refused(Refusal refusal) implements Outcome {}
 }

@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// What one requester may do by the users and roles of one applied position, in etcd's order. Each check returns what to answer,
-/// or null if the request may go on; while users and roles don't count, all may. Pure, any thread.
+/// Checks one requester's permissions against the users and roles at one applied log position. The
+/// checks run in the same order as in etcd. Each returns the etcd error, or null if the request is
+/// permitted. While authentication is disabled, everything is permitted. The checks have no side
+/// effects and may run on any thread.
 public final class Permissions {
     private final boolean enabled;
     private final Requester requester;
@@ -24,10 +26,10 @@ public final class Permissions {
     /// Null if there is no such user.
     private final @Nullable KeyAccess access;
 
-    /// What every use of a key is refused for.
+    /// The error for every key access by this requester, or null if that depends on the key.
     private final @Nullable Refusal always;
 
-    /// Looks the requester up.
+    /// Looks up the requester's permissions in the auth state.
     public Permissions(AuthState auth, Requester requester) {
         this.enabled = auth.enabled();
         this.requester = requester;
@@ -43,17 +45,17 @@ public final class Permissions {
         }
     }
 
-    /// Who that is.
+    /// Returns the requester whose permissions are checked.
     public Requester requester() {
         return requester;
     }
 
-    /// For what any user may do, even one that doesn't exist any more.
+    /// Checks a request that any authenticated user may make, even one that has since been deleted.
     public @Nullable Refusal user() {
         return enabled && !requester.isKnown() ? Refusal.USER_EMPTY : null;
     }
 
-    /// For what needs the role root.
+    /// Checks a request that requires the root role.
     public @Nullable Refusal root() {
         if (!enabled) {
             return null;
@@ -67,7 +69,7 @@ public final class Permissions {
         return access.isRoot() ? null : Refusal.PERMISSION_DENIED;
     }
 
-    /// For reading a range, given as in a request.
+    /// Checks a read of a key or range, given as in a Range request.
     public @Nullable Refusal read(ByteString key, ByteString rangeEnd) {
         if (always != null || access == null) {
             return always;
@@ -82,12 +84,13 @@ public final class Permissions {
         return access.mayWrite(key, rangeEnd) ? null : Refusal.PERMISSION_DENIED;
     }
 
-    /// For ending or renewing a lease, or attaching a key to it: all decide over its keys.
+    /// Checks revoking or renewing a lease, or attaching a key to it. Each of these affects the
+    /// lease's keys, so it requires write permission for all of them.
     public @Nullable Refusal lease(long lease, LeasedKeys leased) {
         return allKeys(lease, leased, KeyAccess::writable);
     }
 
-    /// For seeing which keys go with a lease.
+    /// Checks listing the keys of a lease, which requires read permission for all of them.
     public @Nullable Refusal keysOf(long lease, LeasedKeys leased) {
         return allKeys(lease, leased, KeyAccess::readable);
     }
@@ -102,7 +105,7 @@ public final class Permissions {
         return always != null ? always : Refusal.PERMISSION_DENIED;
     }
 
-    /// For a put.
+    /// Checks a Put request.
     public @Nullable Refusal put(PutRequest request, LeasedKeys leased) {
         Refusal refusal = write(request.getKey(), ByteString.EMPTY);
         if (refusal == null && request.getLease() != 0) {
@@ -113,7 +116,7 @@ public final class Permissions {
                 : refusal;
     }
 
-    /// For a deletion.
+    /// Checks a DeleteRange request.
     public @Nullable Refusal delete(DeleteRangeRequest request) {
         Refusal refusal = write(request.getKey(), request.getRangeEnd());
         return refusal == null && request.getPrevKv()
@@ -121,7 +124,8 @@ public final class Permissions {
                 : refusal;
     }
 
-    /// For a transaction: for its compares, and all operations of both ways, nested ones included.
+    /// Checks a transaction: its compares and all operations of both branches, including nested
+    /// ones.
     public @Nullable Refusal txn(TxnRequest request, LeasedKeys leased) {
         for (Compare compare : request.getCompareList()) {
             Refusal refusal = read(compare.getKey(), compare.getRangeEnd());

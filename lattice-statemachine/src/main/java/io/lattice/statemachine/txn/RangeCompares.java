@@ -18,13 +18,13 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Evaluates all of a transaction's compares over ranges in one pass over the keys, so that no key
-/// is read twice however many ranges overlap.
+/// Evaluates all of a transaction's range compares (those with a `range_end`) in one pass over the
+/// keys, so that no key is read twice, however many ranges overlap.
 ///
 /// A compare is *open* from the first key of its range until it fails or its range ends. Open
-/// compares of one target and result are sorted by their operands. The compares that a key fails
-/// are then neighbours: a key of version 5 fails `version > n` for exactly the operands from 5 on.
-/// While no compare is open, the pass skips to the next range.
+/// compares with the same target and operator are sorted by their operands. The compares that a key
+/// fails are then adjacent: a key of version 5 fails `version > n` for exactly the operands from 5
+/// on. While no compare is open, the pass skips to the next range.
 final class RangeCompares {
     private static final Comparator<RangeCompare> BY_LOWER =
             Comparator.comparing(each -> each.range().lower(), Arrays::compareUnsigned);

@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Answers one Range request from a reader: what to fetch, filter, sort, cut and count. The same code serves reads of a view
-/// and ranges inside a transaction. The revision has been checked before.
+/// Executes one Range request against a key reader: it fetches, filters, sorts, limits and counts
+/// the keys. The same code serves standalone reads and ranges inside a transaction. The caller must
+/// have validated the revision.
 ///
-/// etcd's order of work is kept, because it shows: without a sort and without filters the limit applies to the scan, so a sort
-/// target with order NONE sorts only the first limit + 1 keys.
+/// The steps run in etcd's order, because clients can observe it. Without a sort order and without
+/// filters, the limit applies to the scan. A request with a sort target but sort order NONE
+/// therefore sorts only the first limit + 1 keys.
 public final class RangeReader {
     /// A key found by the scan.
     private static final class Found {
@@ -50,40 +52,43 @@ public final class RangeReader {
 
     private RangeReader() {}
 
-    /// The response to a request. `count` is the number of all keys in the range, whatever the limit and the filters.
+    /// Returns the response to a Range request. Its `count` is the number of all keys in the range,
+    /// regardless of the limit and the filters.
     ///
-    /// @param header the response's, at the reader's newest revision
+    /// @param header the response's header, at the reader's newest revision
     public static RangeResponse read(
             KeyReader reader, RangeRequest request, ResponseHeader header) {
         return Objects.requireNonNull(read(reader, request, header, true, Long.MAX_VALUE));
     }
 
-    /// Like [#read(KeyReader, RangeRequest, ResponseHeader)], but null if more than `bytesMax` would have to be held for it. A
-    /// single key without filters is always answered.
+    /// Reads like [#read(KeyReader, RangeRequest, ResponseHeader)], but returns null if the
+    /// response needs more than `bytesMax` of memory. A read of a single key without filters never
+    /// returns null.
     public static @Nullable RangeResponse readWithin(
             KeyReader reader, RangeRequest request, ResponseHeader header, long bytesMax) {
         return read(reader, request, header, true, bytesMax);
     }
 
-    /// Like [#readWithin], but without `count` beyond what was fetched, which spares a walk over the rest.
+    /// Reads like [#readWithin], but `count` covers only the fetched keys. This avoids scanning the
+    /// rest of the range.
     public static @Nullable RangeResponse readUncounted(
             KeyReader reader, RangeRequest request, ResponseHeader header, long bytesMax) {
         return read(reader, request, header, false, bytesMax);
     }
 
-    /// The number of keys in the request's range at its revision.
+    /// Returns the number of keys in the request's range at its revision.
     public static long count(KeyReader reader, RangeRequest request) {
         return reader.count(rangeOf(reader, request), revisionOf(reader, request));
     }
 
-    /// Whether keys come back in the order in which they are stored.
+    /// Returns whether the request has the default sort order: NONE, or ascending by key.
     public static boolean isDefaultOrder(RangeRequest request) {
         return request.getSortOrder() == SortOrder.NONE
                 || (request.getSortTarget() == SortTarget.KEY
                         && request.getSortOrder() == SortOrder.ASCEND);
     }
 
-    /// Whether the request filters by modification or create revision.
+    /// Returns whether the request filters by mod revision or create revision.
     public static boolean hasRevisionFilters(RangeRequest request) {
         return request.getMinModRevision() != 0
                 || request.getMaxModRevision() != 0
@@ -91,7 +96,7 @@ public final class RangeReader {
                 || request.getMaxCreateRevision() != 0;
     }
 
-    /// Whether the answer has another order than that of its keys.
+    /// Returns whether the response must be sorted into an order other than ascending key order.
     public static boolean isSorted(RangeRequest request) {
         return request.getSortTarget() != SortTarget.KEY
                 || request.getSortOrder() == SortOrder.DESCEND;
@@ -151,25 +156,25 @@ public final class RangeReader {
         return response.setMore(more).build();
     }
 
-    /// What has to be held of a record for the answer.
+    /// Returns the part of a record that the response needs.
     private static byte[] needed(byte[] record, RangeRequest request) {
         return request.getKeysOnly() && request.getSortTarget() != SortTarget.VALUE
                 ? RecordCodec.headerOf(record)
                 : record;
     }
 
-    /// The keys that a request names.
+    /// Returns the key range of a request.
     public static KeyRange rangeOf(KeyReader reader, RangeRequest request) {
         return KeyRange.of(reader.keyspace(), request.getKey(), request.getRangeEnd());
     }
 
-    /// The main revision at which a request reads.
+    /// Returns the main revision at which a request reads.
     public static long revisionOf(KeyReader reader, RangeRequest request) {
         return request.getRevision() <= 0 ? reader.revision() : request.getRevision();
     }
 
-    /// How many keys the scan takes, 0 or less for all: one more than asked for, to know whether there are more, unless
-    /// sorting or filtering needs them all.
+    /// Returns how many keys the scan must fetch; 0 or less means all. This is one more than the
+    /// request's limit, to determine `more`, unless sorting or filtering needs all keys.
     public static long fetchLimit(RangeRequest request) {
         if (!isDefaultOrder(request) || hasRevisionFilters(request)) {
             return 0;
@@ -191,7 +196,7 @@ public final class RangeReader {
         return kept;
     }
 
-    /// Whether a record passes the request's filters by revision.
+    /// Returns whether a record passes the request's revision filters.
     public static boolean passes(byte[] record, RangeRequest request) {
         return isWithin(
                         RecordCodec.modRevision(record),
@@ -223,8 +228,9 @@ public final class RangeReader {
         found.sort(descending ? order.reversed() : order);
     }
 
-    /// What the answer has of a key and its record. With `keys_only` the value is left out, and so is the lease unless the sort
-    /// needed the value: etcd then answers from its index, which has no lease.
+    /// Converts a key and its record to the key-value of a response. With `keys_only`, the value is
+    /// omitted. The lease is then omitted too, unless the sort target is the value, because etcd
+    /// serves such requests from its index, which has no leases.
     public static KeyValue keyValue(byte[] key, byte[] record, RangeRequest request) {
         if (!request.getKeysOnly()) {
             return RecordCodec.toKeyValue(key, record);

@@ -6,14 +6,15 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.statemachine.mvcc.KeyReader;
 import java.util.List;
 
-/// What a transaction that only reads has to answer, see [RequestChecks#isReadOnly(TxnRequest)].
+/// A read-only transaction after its compares were evaluated: their result, and the Range requests
+/// that remain to be executed. See [RequestChecks#isReadOnly(TxnRequest)].
 ///
 /// @param succeeded whether the compares held
-/// @param ranges the operations of the branch taken, in order
+/// @param ranges the operations of the chosen branch, in order
 public record ReadOnlyTxn(boolean succeeded, List<RangeRequest> ranges) {
-    /// Chooses the way by the compares and checks the ranges on it.
+    /// Evaluates the compares to choose a branch, and validates the revisions of its ranges.
     ///
-    /// @throws RefusalException if a revision on that way is compacted or in the future
+    /// @throws RefusalException if a revision in that branch is compacted or in the future
     public static ReadOnlyTxn of(KeyReader reader, TxnRequest request) {
         TxnPath path = TxnPath.choose(reader, request);
         List<RangeRequest> ranges =

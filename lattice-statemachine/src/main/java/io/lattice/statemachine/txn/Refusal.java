@@ -1,15 +1,18 @@
 package io.lattice.statemachine.txn;
 
-/// The errors that reading and applying can answer, with etcd's codes and exact texts: clients match on the text. Source:
-/// etcd's `api/v3rpc/rpctypes/error.go` and, for streams, `server/etcdserver/api/v3rpc/key.go`.
+/// The errors with which a read or a write can be rejected. Each has a gRPC status code and a
+/// message. These are exactly etcd's wherever etcd has the error, because clients match on the
+/// text. The sources are etcd's `api/v3rpc/rpctypes/error.go` and, for streams,
+/// `server/etcdserver/api/v3rpc/key.go`.
 public enum Refusal {
     /// No key was given.
     EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
-    /// `ignore_value` or `ignore_lease` on a missing key, or an operation of a transaction that is none.
+    /// A put has `ignore_value` or `ignore_lease` for a missing key, or an operation of a
+    /// transaction is empty.
     KEY_NOT_FOUND(Code.INVALID_ARGUMENT, "etcdserver: key not found"),
-    /// `ignore_value` with a value.
+    /// A put has both `ignore_value` and a value.
     VALUE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: value is provided"),
-    /// `ignore_lease` with a lease.
+    /// A put has both `ignore_lease` and a lease.
     LEASE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: lease is provided"),
     /// A transaction with more operations than allowed.
     TOO_MANY_OPS(Code.INVALID_ARGUMENT, "etcdserver: too many operations in txn request"),
@@ -29,58 +32,58 @@ public enum Refusal {
     LEASE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: lease already exists"),
     /// A grant with a TTL above 9,000,000,000 s.
     LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
-    /// A write that stores more while the tenant's alarm NOSPACE stands.
+    /// A write would store more data while the tenant's NOSPACE alarm is active.
     NO_SPACE(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
-    /// A write while the tenant's alarm CORRUPT stands.
+    /// A write arrived while the tenant's CORRUPT alarm is active.
     CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
-    /// More alarms than are kept.
+    /// Raising an alarm would exceed the limit on stored alarms.
     TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
-    /// A command that took effect, but what its large answer would have is compacted by now.
+    /// A command took effect, but the data for its large response has since been compacted.
     ANSWER_LOST(
             Code.RESOURCE_EXHAUSTED,
             "lattice: the request was applied, but what its answer would have is compacted"),
-    /// A member that has the id of another one.
+    /// A member with that id already exists.
     MEMBER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: member ID already exist"),
     /// No member with that id.
     MEMBER_NOT_FOUND(Code.NOT_FOUND, "etcdserver: member not found"),
-    /// A member that is to have the peer URL of another one.
+    /// Another member already has that peer URL.
     PEER_URL_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists"),
-    /// Peer URLs that are none.
+    /// The peer URLs are invalid.
     BAD_MEMBER_URLS(Code.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid"),
-    /// A learner more than there may be.
+    /// Adding the learner would exceed the limit on learners.
     TOO_MANY_LEARNERS(Code.FAILED_PRECONDITION, "etcdserver: too many learner members in cluster"),
-    /// A promotion of a voter.
+    /// The member to promote is already a voter.
     MEMBER_NOT_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: can only promote a learner member"),
-    /// A promotion of a learner that lacks much of the log.
+    /// The learner to promote is too far behind the leader's log.
     LEARNER_NOT_READY(
             Code.FAILED_PRECONDITION,
             "etcdserver: can only promote a learner member which is in sync with leader"),
-    /// A change after which too few of the voters would have started.
+    /// After the membership change, the started voters would not form a quorum.
     NOT_ENOUGH_STARTED_MEMBERS(
             Code.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
-    /// A change of members while too few of them answer.
+    /// A membership change was requested while too few members are reachable.
     UNHEALTHY_CLUSTER(Code.UNAVAILABLE, "etcdserver: unhealthy cluster"),
     /// A call that a learner doesn't serve.
     NOT_FOR_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),
-    /// Nobody said who asks, or a user without a name.
+    /// The request has no credentials, or a user name is empty.
     USER_EMPTY(Code.INVALID_ARGUMENT, "etcdserver: user name is empty"),
     /// A token that is unknown, expired or malformed.
     INVALID_TOKEN(Code.UNAUTHENTICATED, "etcdserver: invalid auth token"),
-    /// Users or roles have changed since it was made out who asks.
+    /// Users or roles have changed since the request was authenticated.
     OLD_AUTH_REVISION(Code.INVALID_ARGUMENT, "etcdserver: revision of auth store is old"),
     /// The user's roles don't allow it.
     PERMISSION_DENIED(Code.PERMISSION_DENIED, "etcdserver: permission denied"),
-    /// A login while users and roles don't count.
+    /// An Authenticate request arrived while authentication is disabled.
     AUTH_NOT_ENABLED(Code.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
     /// A login with a wrong name or password.
     AUTH_FAILED(
             Code.INVALID_ARGUMENT,
             "etcdserver: authentication failed, invalid user ID or password"),
-    /// Users and roles are to count, and nobody could change them.
+    /// Authentication cannot be enabled, because there is no root user to manage users and roles.
     NO_ROOT_USER(Code.FAILED_PRECONDITION, "etcdserver: root user does not exist"),
-    /// The same, since the user root may not do everything.
+    /// Authentication cannot be enabled, because the root user lacks the root role.
     NO_ROOT_ROLE(Code.FAILED_PRECONDITION, "etcdserver: root user does not have root role"),
-    /// What would leave nobody to change users, or a range that has no keys.
+    /// The change would leave no user able to manage users, or a permission's key range is empty.
     INVALID_AUTH_MANAGEMENT(Code.INVALID_ARGUMENT, "etcdserver: invalid auth management"),
     /// A new user with the name of one that exists.
     USER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: user name already exists"),
@@ -92,11 +95,11 @@ public enum Refusal {
     ROLE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: role name already exists"),
     /// There is no such role.
     ROLE_NOT_FOUND(Code.FAILED_PRECONDITION, "etcdserver: role name not found"),
-    /// A role is to be taken from a user that doesn't have it.
+    /// The role to revoke is not granted to the user.
     ROLE_NOT_GRANTED(Code.FAILED_PRECONDITION, "etcdserver: role is not granted to the user"),
-    /// A role is to be given nothing.
+    /// A request to grant a permission to a role contains no permission.
     PERMISSION_NOT_GIVEN(Code.INVALID_ARGUMENT, "etcdserver: permission not given"),
-    /// A permission is to be taken from a role that doesn't have it.
+    /// The permission to revoke is not granted to the role.
     PERMISSION_NOT_GRANTED(
             Code.FAILED_PRECONDITION, "etcdserver: permission is not granted to the role"),
     /// RangeStream with a sort.
@@ -129,12 +132,12 @@ public enum Refusal {
         this.text = text;
     }
 
-    /// The canonical gRPC status code.
+    /// Returns the canonical gRPC status code.
     public int grpcCode() {
         return grpcCode;
     }
 
-    /// The status description, exactly as etcd's clients expect it.
+    /// Returns the status description, exactly as etcd's clients expect it.
     public String text() {
         return text;
     }

@@ -1,7 +1,9 @@
 package io.lattice.statemachine.txn;
 
-/// Carries a [Refusal] out of a read, whose result type has no room for it. Thrown by the `query` package only; applying
-/// returns [Outcome] instead. Has no stack trace: it is an answer, not a defect.
+/// Reports that a request was rejected with a [Refusal], an etcd error for the client. Reads throw
+/// it because their result types cannot carry an error, and the gateway's services throw it too.
+/// Applying a command returns an [Outcome] instead. The exception has no stack trace, because it is
+/// an expected response and not a defect.
 public final class RefusalException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -13,7 +15,7 @@ public final class RefusalException extends RuntimeException {
         this.refusal = refusal;
     }
 
-    /// What to answer.
+    /// Returns the error to send to the client.
     public Refusal refusal() {
         return refusal;
     }

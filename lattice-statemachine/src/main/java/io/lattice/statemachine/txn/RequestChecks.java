@@ -16,8 +16,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The checks that need no state: the gateway makes them before it proposes or reads, and applying relies on them. Each
-/// returns what to answer, or null if the request may go on. Pure, any thread.
+/// Validates and classifies etcd requests without reading any state. The gateway runs these checks
+/// before it proposes a write or executes a read, and the apply path relies on that. Each check
+/// returns the etcd error, or null if the request is valid. The methods have no side effects and
+/// may run on any thread.
 public final class RequestChecks {
     /// etcd's bound, `lease.MaxLeaseTTL`.
     private static final long LEASE_TTL_SECONDS_MAX = 9_000_000_000L;
@@ -63,10 +65,11 @@ public final class RequestChecks {
         return request.getKey().isEmpty() ? Refusal.EMPTY_KEY : null;
     }
 
-    /// Checks a Txn request through all nesting.
+    /// Checks a Txn request, including its nested transactions.
     ///
-    /// @param maxOps how many compares, success or failure operations it may have; a nested transaction has what its ancestors
-    ///     left of it
+    /// @param maxOps the limit on the length of each of the compare, success and failure lists; a
+    ///     nested transaction's limit is its parent's limit minus the length of the parent's
+    ///     longest list
     public static @Nullable Refusal check(TxnRequest request, int maxOps) {
         Refusal refusal = checkOperations(request, maxOps);
         if (refusal != null) {
@@ -78,19 +81,20 @@ public final class RequestChecks {
         return overlaps ? Refusal.DUPLICATE_KEY : null;
     }
 
-    /// Checks a LeaseGrant request. Comes before the question whether the lease exists.
+    /// Checks a LeaseGrant request. This check precedes the check whether the lease already exists.
     public static @Nullable Refusal check(LeaseGrantRequest request) {
         return request.getTTL() > LEASE_TTL_SECONDS_MAX ? Refusal.LEASE_TTL_TOO_LARGE : null;
     }
 
-    /// Whether a transaction can be answered without the log: all its operations are ranges. One with a nested transaction
-    /// never is, as in etcd.
+    /// Returns whether a transaction can be served without the Raft log, because all its operations
+    /// are ranges. As in etcd, one that contains a nested transaction is never read-only.
     public static boolean isReadOnly(TxnRequest request) {
         return request.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
                 && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
     }
 
-    /// Whether a transaction depends on what is stored: it compares, or has a range, on either way, nested ones included.
+    /// Returns whether a transaction has a compare or a range, in either branch or in a nested
+    /// transaction, and so depends on the stored data.
     public static boolean readsOrCompares(TxnRequest request) {
         return request.getCompareCount() > 0
                 || request.getSuccessList().stream().anyMatch(RequestChecks::readsOrCompares)
@@ -102,7 +106,7 @@ public final class RequestChecks {
                 || (operation.hasRequestTxn() && readsOrCompares(operation.getRequestTxn()));
     }
 
-    /// Whether a transaction has a put, on either way, nested ones included.
+    /// Returns whether a transaction has a put, in either branch or in a nested transaction.
     public static boolean hasPut(TxnRequest request) {
         return request.getSuccessList().stream().anyMatch(RequestChecks::hasPut)
                 || request.getFailureList().stream().anyMatch(RequestChecks::hasPut);
@@ -113,7 +117,8 @@ public final class RequestChecks {
                 || (operation.hasRequestTxn() && hasPut(operation.getRequestTxn()));
     }
 
-    /// Whether a read-only transaction may be answered from local state: all its ranges are serializable.
+    /// Returns whether a read-only transaction may be served from local state, because all its
+    /// ranges are serializable.
     public static boolean isSerializable(TxnRequest request) {
         return request.getSuccessList().stream().allMatch(RequestChecks::isSerializableRange)
                 && request.getFailureList().stream().allMatch(RequestChecks::isSerializableRange);
@@ -158,15 +163,19 @@ public final class RequestChecks {
         return null;
     }
 
-    /// The keys that a list of operations puts and deletes, gathered in etcd's order, which decides: this level's deletes,
-    /// then the nested transactions one by one, then this level's puts. A nested delete thus rejects puts that come after it
-    /// in this order, not before. The two branches of one nested transaction may put the same key, since only one runs. A
-    /// `range_end` of one zero byte is not expanded: such an interval is inverted and meets no put.
+    /// Collects the keys that one branch of a transaction puts and deletes, to detect duplicate
+    /// keys.
+    ///
+    /// The result depends on the order, so it is etcd's: this level's deletes, then each nested
+    /// transaction, then this level's puts. A nested delete thus conflicts only with puts that come
+    /// later in this order. The two branches of one nested transaction may put the same key, since
+    /// only one runs. A `range_end` of one zero byte is not expanded, so such an interval is
+    /// inverted and conflicts with no put.
     private static final class BranchKeys {
         private final Set<ByteString> puts = new HashSet<>();
         private final KeyIntervals deletes = new KeyIntervals();
 
-        /// Gathers a branch; true if a put meets another put or a delete.
+        /// Adds a branch's keys. Returns true if a put conflicts with another put or a delete.
         boolean addBranch(List<RequestOp> operations) {
             for (RequestOp operation : operations) {
                 if (operation.hasRequestDeleteRange()) {

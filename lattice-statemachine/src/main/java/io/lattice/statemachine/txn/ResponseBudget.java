@@ -4,10 +4,13 @@ import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
 import org.jspecify.annotations.Nullable;
 
-/// Memory for the answers to the commands of one log entry, which exist until they are sent. What is applied doesn't depend on
-/// it. Apply thread only.
+/// Limits the memory used by the responses to the commands of one log entry, which stay in memory
+/// until they are sent. If a command exceeds the budget, its response is abandoned and must be
+/// reconstructed later, off the apply thread. The budget never affects what is applied. Used only
+/// on the apply thread.
 public final class ResponseBudget {
-    /// More is made while its client takes it, so that applying isn't held up by it.
+    /// Limit for one command. A larger response is produced while its client reads it, so that it
+    /// does not delay the apply thread.
     private static final long COMMAND_BYTES_MAX = 2 << 20;
 
     private static final long ENTRY_BYTES_MAX = 16 << 20;
@@ -20,7 +23,8 @@ public final class ResponseBudget {
     private long takenBefore;
     private boolean exceeded;
 
-    /// Takes room for a key; false if there isn't enough. Then the command's answer is given up.
+    /// Reserves memory for a key. Returns false if the budget is exceeded, which abandons the
+    /// command's response.
     private boolean take(long bytes) {
         long after = taken + bytes;
         exceeded |= after > ENTRY_BYTES_MAX || after - takenBefore > COMMAND_BYTES_MAX;
@@ -28,7 +32,8 @@ public final class ResponseBudget {
         return !exceeded;
     }
 
-    /// Ends a command and says whether its answer had to be given up. The next one may have a smaller answer.
+    /// Ends a command and returns whether its response was abandoned. The next command can still
+    /// get a response if that fits.
     public boolean endCommand() {
         boolean was = exceeded;
         taken = was ? takenBefore : taken;
@@ -38,7 +43,8 @@ public final class ResponseBudget {
         return was;
     }
 
-    /// The same reader for building an answer: it stops where there is no more room.
+    /// Wraps a reader for building a response. The wrapper stops reading once the budget is
+    /// exceeded.
     KeyReader bound(KeyReader reader) {
         return new Bounded(reader);
     }

@@ -2,14 +2,17 @@ package io.lattice.statemachine.txn;
 
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 
-/// Makes the headers of responses. What is stored tells a revision; who answers, and in which term, is known to whoever serves
-/// the response, so that one hands this down. Any thread; must be quick, since commands are answered while the log is applied.
+/// Creates response headers. The store knows only the revision. The responding member and its Raft
+/// term are known to the layer that serves the request, so that layer supplies this factory.
+///
+/// It may be called on any thread. It must be fast, because responses to commands are built on the
+/// apply thread.
 @FunctionalInterface
 public interface ResponseHeaders {
-    /// Headers with a revision and nothing else, as those inside of a transaction's response.
+    /// Creates headers that contain only a revision, like those nested in a transaction's response.
     ResponseHeaders REVISION_ONLY =
             revision -> ResponseHeader.newBuilder().setRevision(revision).build();
 
-    /// The header of a response at a revision of its keyspace.
+    /// Returns the header for a response at the given revision.
     ResponseHeader at(long revision);
 }

@@ -13,28 +13,34 @@ import io.lattice.statemachine.mvcc.WriteTxn;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a transaction in three steps: choose the way by the compares, check every operation on that way against the state
-/// before the transaction, then execute in order.
+/// Executes an etcd transaction from the Raft log in three steps. It evaluates the compares to
+/// choose the branches, validates every chosen operation against the state before the transaction,
+/// and then executes the operations in order.
 ///
-/// One refusal can come up only while executing, where etcd panics: a put with `ignore_value` or `ignore_lease` whose key an
-/// earlier operation of the same transaction deleted. The whole transaction is then taken back and answers "key not found".
+/// One error can be detected only during execution: a put with `ignore_value` or `ignore_lease`
+/// whose key an earlier operation of the same transaction deleted. etcd panics in that case.
+/// Lattice rolls the whole transaction back and returns "key not found".
 public final class TxnExecutor {
     private final WriteTxn txn;
     private final @Nullable ResponseHeaders headers;
     private final ResponseBudget room;
 
-    /// @param headers null if nobody wants a response
+    /// Creates an executor.
+    ///
+    /// @param headers null if no response is needed
     private TxnExecutor(WriteTxn txn, @Nullable ResponseHeaders headers, ResponseBudget room) {
         this.txn = txn;
         this.headers = headers;
         this.room = room;
     }
 
-    /// Runs a transaction on the log's behalf. The caller commits or, on a refusal, aborts `txn`.
+    /// Executes a transaction from the Raft log. The caller commits `txn`, or aborts it if the
+    /// transaction was rejected.
     ///
-    /// @param headers makes the response's own header; those inside hold revisions only. Null if nobody wants the response: it is
-    ///     left empty then, and ranges aren't even executed
-    /// @param room for the response, which lacks something if that is exceeded
+    /// @param headers creates the top-level header; nested headers contain only revisions. If null,
+    ///     no response is needed: it is left empty, and ranges are not executed
+    /// @param room the memory budget for the response, which is incomplete if the budget is
+    ///     exceeded
     public static Outcome write(
             WriteTxn txn,
             TxnRequest request,
@@ -79,7 +85,8 @@ public final class TxnExecutor {
         return null;
     }
 
-    /// Stricter than outside a transaction: only zero stands for the newest revision, so a negative one is compacted.
+    /// Validates the revision of a range. This is stricter than outside a transaction: only zero
+    /// means the newest revision, so a negative one counts as compacted.
     static @Nullable Refusal checkRevision(KeyReader reader, RangeRequest range) {
         long revision = range.getRevision();
         if (revision == 0) {

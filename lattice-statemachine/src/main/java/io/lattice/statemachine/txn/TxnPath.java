@@ -6,14 +6,14 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Which way a transaction goes: decided for it and everything nested on that way before anything is changed, so that no
-/// compare sees an effect of the transaction itself.
+/// The branches that a transaction and its nested transactions take. All branches are chosen before
+/// anything is written, so that no compare sees an effect of the transaction itself.
 ///
 /// @param succeeded whether the compares held
-/// @param operations the operations of the branch taken
-/// @param nested the ways of the nested transactions among them, in order
+/// @param operations the operations of the chosen branch
+/// @param nested the paths of the nested transactions among those operations, in order
 public record TxnPath(boolean succeeded, List<RequestOp> operations, List<TxnPath> nested) {
-    /// Chooses it in the state right before the transaction.
+    /// Chooses the branches by evaluating the compares in the state right before the transaction.
     public static TxnPath choose(KeyReader reader, TxnRequest request) {
         return choose(new Compares(reader, request), request);
     }

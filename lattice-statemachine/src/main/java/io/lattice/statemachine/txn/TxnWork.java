@@ -84,11 +84,11 @@ public final class TxnWork {
                 + intervals * (operations - ranges) / STEPS_PER_UNIT;
     }
 
-    /// Returns the work in the reader's state by doing the transaction's reads. Stops soon after
-    /// the work exceeds the limit. May wait for a disk.
+    /// Estimates the work in the reader's state by performing the transaction's reads. Stops soon
+    /// after the work exceeds the limit. May block on disk I/O.
     ///
-    /// @param elapsedUnits the processor time used so far, in units. It accounts for what a scan
-    ///     steps over without returning it, such as deleted keys
+    /// @param elapsedUnits supplies the CPU time used so far, in units. It accounts for entries
+    ///     that a scan skips without returning them, such as deleted keys
     public long estimate(KeyReader reader, long limit, LongSupplier elapsedUnits) {
         DryRun run = new DryRun(reader, limit, elapsedUnits);
         if (!run.isOver()) {
@@ -104,7 +104,8 @@ public final class TxnWork {
         private final long limit;
         private final LongSupplier elapsedUnits;
 
-        /// Applying stops building a response where this does.
+        /// Enforces the same response budget as the apply thread, so both stop reading at the same
+        /// point.
         private final KeyReader forResponse = new ResponseBudget().bound(this);
 
         private long counted = fixedUnits();

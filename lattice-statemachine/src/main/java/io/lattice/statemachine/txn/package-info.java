@@ -1,5 +1,6 @@
-/// What a request asks and what it is answered: the checks that need no state, transactions and the operations inside of them,
-/// refusals. Shared by `apply`, which writes, and `query`, which only reads; the thread is theirs.
+/// Implements the semantics of etcd's key-value requests: stateless validation, permission checks,
+/// transactions and their operations, and etcd's errors. The `apply` package uses it for writes and
+/// the `query` package for reads. The code runs on the caller's thread.
 @NullMarked
 package io.lattice.statemachine.txn;
 
