@@ -3,26 +3,29 @@ package io.lattice.statemachine.watch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Watchers of one stream that have to be told of the past, and how far that goes.
+/// A request to read past events for the unsynced watchers of one watch stream. It lists the
+/// watchers and the range of revisions to read.
 ///
-/// @param keyspace whose changes
-/// @param pending who is behind, not empty
+/// @param keyspace the keyspace (one tenant's key-value store) whose changes are read
+/// @param pending the watchers that must catch up; not empty
 /// @param from the lowest revision that one of them needs
-/// @param to the newest revision when this was put together
-/// @param includesInStep whether all that had been in step are among them
+/// @param to the newest revision when this request was created
+/// @param includesInStep whether the stream's synced watchers are included too, because the whole
+///     stream has fallen behind
 public record CatchUp(
         int keyspace, List<Pending> pending, long from, long to, boolean includesInStep) {
     /// A watcher and the first revision that it needs.
     public record Pending(Watcher watcher, long from) {}
 
-    /// What a pass over the past has found.
+    /// The result of one bounded catch-up pass over the history.
     ///
-    /// @param catchUp what was to be done
-    /// @param batches the events found, a batch for each watcher that has any
-    /// @param reached up to this revision all events were found
-    /// @param expired watchers that need what is compacted
-    /// @param compactRevision the first revision that they could have had
-    /// @param next the revision after `reached` if it has too much for a pass; null if it hasn't
+    /// @param catchUp the request that the pass served
+    /// @param batches the events found, one batch for each watcher that has any
+    /// @param reached the revision up to which all events were found
+    /// @param expired the watchers that need a compacted revision
+    /// @param compactRevision the oldest revision that is still available
+    /// @param next a reader for the revision after `reached` if that is too large for one pass,
+    ///     otherwise null
     public record Result(
             CatchUp catchUp,
             List<EventBatch> batches,

@@ -3,17 +3,20 @@ package io.lattice.statemachine.watch;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Collects the events of the past for watchers that are behind, event by event in revision order, until it has enough. Ends
-/// between two revisions, never within one. Used by one thread.
+/// Collects one bounded round of past events for unsynced watchers. The caller offers events in
+/// revision order until a limit on bytes, revisions or scanned events is reached. A pass always
+/// ends between two revisions, never within one. Used by one thread.
 final class CatchUpPass {
     /// No revision.
     static final long NONE = -1;
 
-    /// Revisions with events of interest in one pass, and so in one response; etcd's `watchBatchMaxRevs`.
+    /// Limit on the revisions with matching events in one pass, and so in one response. This is
+    /// etcd's `watchBatchMaxRevs`.
     static final int REVISIONS_MAX = 1_000;
 
-    /// Bytes of interest after which a pass takes no further revision. With a request of the largest size on top, and all
-    /// previous records, a response stays below 4 MiB, the most that gRPC clients for Java take by default.
+    /// The size of matching events after which a pass accepts no further revision. Even with a
+    /// request of the maximum size and all previous key-values added, a response stays below 4 MiB,
+    /// the default limit of gRPC clients for Java.
     static final long BYTES_MAX = 256 << 10;
 
     private final List<Found> founds;
@@ -40,12 +43,17 @@ final class CatchUpPass {
         }
     }
 
-    /// @param scannedMax events after which no further revision is looked at
+    /// Creates a pass without a limit on the events of one revision.
+    ///
+    /// @param scannedMax the number of scanned events after which no further revision is started
     CatchUpPass(List<CatchUp.Pending> pending, int scannedMax) {
         this(pending, scannedMax, Integer.MAX_VALUE);
     }
 
-    /// @param revisionEventsMax how many events one revision may have; the pass ends before one with more
+    /// Creates a pass.
+    ///
+    /// @param revisionEventsMax the limit on the events of one revision; the pass ends before a
+    ///     revision that has more
     CatchUpPass(List<CatchUp.Pending> pending, int scannedMax, int revisionEventsMax) {
         this.scannedMax = scannedMax;
         this.revisionEventsMax = revisionEventsMax;
@@ -57,7 +65,7 @@ final class CatchUpPass {
         }
     }
 
-    /// Takes an event; false if it belongs to a later pass.
+    /// Processes an event. Returns false if the event belongs to a later pass.
     boolean accept(WatchEvent event) {
         if (full && event.revision() != current) {
             stopped = true;
@@ -91,7 +99,7 @@ final class CatchUpPass {
         return true;
     }
 
-    /// Ends the pass before a revision that has too much for it.
+    /// Ends the pass before a revision that is too large for it.
     void leaveOut(long revision) {
         tooLong = tooLong == NONE ? revision : Math.min(tooLong, revision);
         stopped = true;
@@ -100,19 +108,20 @@ final class CatchUpPass {
         }
     }
 
-    /// The revision before which the pass has ended since it has too much for one, or [#NONE].
+    /// Returns the revision that ended the pass by being too large, or [#NONE].
     long tooLong() {
         return tooLong;
     }
 
-    /// Up to which revision everything was found, if there was nothing more than what was offered up to `end`.
+    /// Returns the revision up to which all events were found, given that the caller offered all
+    /// events up to `end` or until the pass ended.
     long reached(long end) {
         return tooLong != NONE ? tooLong - 1 : stopped ? current : end;
     }
 
-    /// What was found.
+    /// Returns the events found, one batch for each watcher that has any.
     ///
-    /// @param revision for the headers
+    /// @param revision the revision for the response headers
     List<EventBatch> batches(long revision) {
         List<EventBatch> batches = new ArrayList<>();
         for (Found found : founds) {

@@ -3,29 +3,31 @@ package io.lattice.statemachine.watch;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Events for one watcher, to be sent in one response: whole revisions, in order.
+/// The events to send to one watcher in one watch response: whole revisions, in order.
 ///
-/// @param watcher whose they are
-/// @param events not empty
-/// @param revision for the response's header: every event for the watcher that is not newer is in this batch or an
-///     earlier one. For what was just applied the revision of the last event; for what was caught up on the newest one
-/// @param live whether it was just applied
+/// @param watcher the watcher that receives the events
+/// @param events the events; not empty
+/// @param revision the revision for the response header. All of the watcher's events up to it are
+///     in this batch or an earlier one. For a live batch it is the revision of the last event, and
+///     for a catch-up batch the newest revision
+/// @param live whether the events were just applied, rather than read during catch-up
 public record EventBatch(Watcher watcher, List<WatchEvent> events, long revision, boolean live) {
-    /// The first events alone.
+    /// Returns a batch with only the first `count` events.
     ///
-    /// @param count how many, of whole revisions
+    /// @param count the number of events, which must end at a revision boundary
     public EventBatch first(int count) {
         List<WatchEvent> kept = events.subList(0, count);
         return new EventBatch(watcher, kept, kept.getLast().revision(), live);
     }
 
-    /// What comes behind them.
+    /// Returns a batch with the events after the first `count`.
     public EventBatch behind(int count) {
         return new EventBatch(watcher, events.subList(count, events.size()), revision, live);
     }
 
-    /// The events that concern the watcher, from revision `from` on, without those that it filters out. The given list is used
-    /// itself when nothing is left out, so that watchers of one range share it.
+    /// Returns the events from revision `from` on that pass the watcher's filters. Returns the
+    /// given list itself if the watcher has no filters and no event is too old, so that watchers of
+    /// one range share it.
     static List<WatchEvent> select(Watcher watcher, List<WatchEvent> events, long from) {
         if (!watcher.filters() && (events.isEmpty() || events.getFirst().revision() >= from)) {
             return events;

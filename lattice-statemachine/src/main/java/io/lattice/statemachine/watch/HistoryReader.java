@@ -4,30 +4,34 @@ import io.lattice.statemachine.mvcc.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Brings watchers up from the store's history, a bounded pass at a time. A pass makes events of its own, which all its watchers
-/// share and no other stream does. May block on the disk: not for event loops.
+/// Reads past events from the store's MVCC history so that unsynced watchers can catch up, one
+/// bounded pass at a time. Each pass creates its own event objects, which are shared among its
+/// watchers but not with other streams. It may block on disk I/O, so it must not run on an event
+/// loop.
 public final class HistoryReader {
-    /// Events read in one pass, of interest or not, so that a stream that wants few of many leaves the thread to others.
+    /// Limit on the events scanned in one pass, matching or not, so that a stream that matches few
+    /// events does not monopolize the thread.
     private static final int SCANNED_MAX = 20_000;
 
-    /// Events of one revision that a pass holds at most, some 25 MB. A revision with more is told in parts, see [LongRevision].
+    /// Limit on the events of one revision that a pass holds, about 25 MB. A revision with more is
+    /// sent in fragments; see [LongRevision].
     private static final int REVISION_EVENTS_MAX = 100_000;
 
-    /// Of the records before the events, over all watchers.
+    /// Limit on the total size of the previous key-values (`prev_kv`), over all watchers.
     private static final long PREVIOUS_BYTES_MAX = 4 << 20;
 
     private HistoryReader() {}
 
-    /// Reads what watchers of `catchUp` are missing, as far as one pass goes.
+    /// Reads one pass of the events that the watchers of `catchUp` have missed.
     ///
-    /// @param view not older than the catch-up
+    /// @param view a snapshot of the store that is not older than `catchUp`
     public static CatchUp.Result read(ReadView view, CatchUp catchUp) {
         return read(view, catchUp, REVISION_EVENTS_MAX);
     }
 
-    /// The same with another bound for the events of a revision that isn't told in parts.
+    /// Reads one pass, with a custom limit on the events of a revision that is sent unfragmented.
     static CatchUp.Result read(ReadView view, CatchUp catchUp, int revisionEventsMax) {
-        // The view may be newer than what the catch-up was made by, and its history shorter.
+        // The view may be newer than the catch-up request, and more of its history compacted.
         long compacted = view.compactRevision(catchUp.keyspace());
         List<CatchUp.Pending> readable = new ArrayList<>(catchUp.pending().size());
         List<Watcher> expired = new ArrayList<>();
@@ -58,8 +62,8 @@ public final class HistoryReader {
                         : new LongRevision(catchUp, pass.tooLong()));
     }
 
-    /// Has the events that were found know the records before them, and leaves those to a [LongRevision] from where that takes
-    /// too much.
+    /// Loads the previous key-values of the events found. The revision at which they exceed the
+    /// size limit is left to a [LongRevision].
     private static void readPrevious(ReadView view, CatchUpPass pass, long to) {
         long bytes = 0;
         for (EventBatch batch : pass.batches(to)) {
@@ -77,10 +81,11 @@ public final class HistoryReader {
         }
     }
 
-    /// Has events know the records before them, as many whole revisions as one response may have of those.
+    /// Loads the previous key-values of events, for as many whole revisions as fit in one response.
     ///
-    /// @param view shows the events
-    /// @return how many events that are; 0 if the first revision has several and too much for one
+    /// @param view a snapshot of the store that includes the events
+    /// @return the number of events in those revisions; 0 if the first revision has several events
+    ///     and is too large for one response
     public static int readPrevious(List<WatchEvent> events, ReadView view) {
         long bytes = 0;
         int whole = 0;

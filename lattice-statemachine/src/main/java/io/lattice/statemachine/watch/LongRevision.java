@@ -8,12 +8,15 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// A revision that has too much for one response, such as the deletion of very many keys. Its events are told in parts, to one
-/// watcher after the other: a client puts parts together if nothing else comes in between, and so sees the revision whole.
+/// Reads the events of a revision that is too large for one watch response, such as the deletion of
+/// very many keys, and returns them in fragments.
 ///
-/// Used by one thread at a time. Reading may block on the disk.
+/// All fragments for one watcher are returned before those for the next. A client reassembles
+/// fragments only if no other response comes between them, and so sees the revision as a whole.
+///
+/// Used by one thread at a time. Reading may block on disk I/O.
 public final class LongRevision {
-    /// Of events and the records before them, after which a part ends.
+    /// The size of events and their previous key-values at which a fragment ends.
     private static final long PART_BYTES_MAX = CatchUpPass.BYTES_MAX;
 
     private static final byte[] NOTHING = new byte[0];
@@ -21,7 +24,7 @@ public final class LongRevision {
     private final CatchUp catchUp;
     private final long revision;
 
-    /// Who has still to be told; null before it is known whom the revision concerns.
+    /// The watchers that still need the revision; null until the affected watchers are determined.
     private @Nullable ArrayDeque<Watcher> waiting;
 
     private boolean overtaken;
@@ -33,12 +36,12 @@ public final class LongRevision {
         this.revision = revision;
     }
 
-    /// Events for a watcher.
+    /// One fragment of the revision's events for one watcher.
     ///
-    /// @param more whether further ones follow for the same watcher
+    /// @param more whether more fragments follow for the same watcher
     public record Part(EventBatch batch, boolean more) {}
 
-    /// Reads the next part; null if there is none.
+    /// Reads the next fragment. Returns null if none is left or the revision has been compacted.
     public @Nullable Part next(ReadView view) {
         if (revision < view.compactRevision(catchUp.keyspace())) {
             overtaken = true;
@@ -121,16 +124,16 @@ public final class LongRevision {
         lastKey = NOTHING;
     }
 
-    /// The watcher of the last part is gone.
+    /// Skips the remaining fragments of a watcher that has been cancelled.
     ///
-    /// @param part the last one
+    /// @param part the fragment returned last, which belongs to that watcher
     public void drop(Part part) {
         if (part.more()) {
             leave();
         }
     }
 
-    /// What has been achieved when there are no parts left.
+    /// Returns the progress of the catch-up. Call it once no fragments are left.
     public CatchUp.Result result() {
         return new CatchUp.Result(
                 catchUp, List.of(), overtaken ? revision - 1 : revision, List.of(), 0, null);

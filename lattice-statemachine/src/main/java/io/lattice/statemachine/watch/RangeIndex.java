@@ -9,11 +9,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Finds by a key whoever is interested in it. Single keys are in a hash map, ranges in an interval tree: a treap ordered by
-/// range in which each node knows the highest end below it, so that a search leaves out all that ends before the key. Equal
-/// ranges share a node. Not thread-safe.
+/// Maps key ranges to values, such as watchers, and finds all values whose range contains a given
+/// key.
 ///
-/// @param <V> who is interested
+/// Single keys are kept in a hash map, and ranges in an interval tree. The tree is a treap ordered
+/// by range. Each node stores the highest range end in its subtree, so a search skips subtrees that
+/// end before the key. Equal ranges share a node. Not thread-safe.
+///
+/// @param <V> the type of the values registered for ranges
 final class RangeIndex<V> {
     private final Map<Key, List<V>> singles = new HashMap<>();
     private @Nullable Node<V> root;
@@ -50,7 +53,7 @@ final class RangeIndex<V> {
         }
     }
 
-    /// Order doesn't matter, so the last one takes the free place.
+    /// Removes a value. Order does not matter, so the last element fills the gap.
     private static <V> boolean removeFrom(List<V> values, V value) {
         int place = values.indexOf(value);
         if (place < 0) {
@@ -63,7 +66,8 @@ final class RangeIndex<V> {
         return true;
     }
 
-    /// Passes on everybody whose range holds the `current` key, each once.
+    /// Passes each value whose range contains the key to the sink, once. The key is encoded as in
+    /// the `current` column family.
     void match(byte[] key, Consumer<? super V> sink) {
         if (!singles.isEmpty()) {
             List<V> values = singles.get(new Key(key));
@@ -74,7 +78,7 @@ final class RangeIndex<V> {
         stab(root, key, sink);
     }
 
-    /// Passes on everybody whose range has a part of an interval. Looks at all ranges.
+    /// Passes each value whose range overlaps an interval to the sink. Examines all ranges.
     void overlapping(KeyRange interval, Consumer<? super V> sink) {
         singles.forEach((key, values) -> {
             if (interval.contains(key.bytes)) {
@@ -159,7 +163,7 @@ final class RangeIndex<V> {
         return tree;
     }
 
-    /// The part of a tree that sorts before a node.
+    /// Returns the part of a tree that sorts before a node.
     private static <V> @Nullable Node<V> below(@Nullable Node<V> tree, Node<V> pivot) {
         if (tree == null) {
             return null;
@@ -173,7 +177,7 @@ final class RangeIndex<V> {
         return kept;
     }
 
-    /// The part of a tree that sorts behind a node.
+    /// Returns the part of a tree that sorts after a node.
     private static <V> @Nullable Node<V> above(@Nullable Node<V> tree, Node<V> pivot) {
         if (tree == null) {
             return null;
@@ -222,7 +226,7 @@ final class RangeIndex<V> {
         return right;
     }
 
-    /// A range and who is interested in it.
+    /// A tree node with one range and the values registered for it.
     private static final class Node<V> {
         private final byte[] lower;
         private final byte[] upper;
@@ -240,7 +244,7 @@ final class RangeIndex<V> {
             this.highest = upper;
         }
 
-        /// The same node in a tree that is being split.
+        /// Copies a node for a tree that is being split.
         Node(Node<V> other) {
             this.lower = other.lower;
             this.upper = other.upper;
@@ -263,7 +267,7 @@ final class RangeIndex<V> {
         }
     }
 
-    /// A key by its content.
+    /// A byte array that is compared by content, for use as a hash map key.
     private static final class Key {
         private final byte[] bytes;
         private final int hash;

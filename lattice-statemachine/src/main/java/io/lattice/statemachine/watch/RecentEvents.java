@@ -8,11 +8,16 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The newest events of a keyspace, in revision order and without a gap up to its newest revision. Bounded by bytes and by
-/// count: the oldest leave, whole revisions at a time, but the newest revision stays whatever its size. Guarded by the hub's
-/// lock, but for [#charge(int)].
+/// A ring buffer of the newest watch events of one keyspace (one tenant's key-value store). It lets
+/// watchers that are slightly behind catch up without disk reads. The events are in revision order,
+/// with no gap up to the newest revision.
+///
+/// The buffer is bounded in bytes and in count. The oldest events are evicted, whole revisions at a
+/// time, but the newest revision is kept regardless of its size. All methods except [#charge(int)]
+/// require the lock of the [WatchHub].
 final class RecentEvents {
-    /// Log entries that are remembered when their events are gone: of some tenths of a second at least.
+    /// The number of log entries remembered after their events are dropped. They cover at least a
+    /// few tenths of a second.
     private static final int GONE_MAX = 1_024;
 
     private final LongSupplier bytesMax;
@@ -23,14 +28,16 @@ final class RecentEvents {
     private int size;
     private long first;
 
-    /// In their order; all are older than the events here.
+    /// The remembered entries in log order. All are older than the buffered events.
     private final ArrayDeque<Gone> gone = new ArrayDeque<>();
 
-    /// A log entry that made changes of which some aren't here.
+    /// A log entry of which some events are not in the buffer.
     ///
-    /// @param before the newest revision before it
+    /// @param before the newest revision before the entry
     private record Gone(long index, long before) {}
 
+    /// Creates an empty buffer.
+    ///
     /// @param first the revision from which on no event is missing
     RecentEvents(LongSupplier bytesMax, int countMax, long first) {
         this.bytesMax = bytesMax;
@@ -38,7 +45,7 @@ final class RecentEvents {
         this.first = first;
     }
 
-    /// The lowest revision from which on all events are here.
+    /// Returns the lowest revision from which on all events are buffered.
     long first() {
         return first;
     }
@@ -51,7 +58,7 @@ final class RecentEvents {
         return size;
     }
 
-    /// Counts memory that an event in here takes or gives back. Any thread.
+    /// Accounts for memory that a buffered event allocates or frees. May be called on any thread.
     void charge(int delta) {
         bytes.addAndGet(delta);
     }
@@ -87,7 +94,7 @@ final class RecentEvents {
         }
     }
 
-    /// Forgets all events: `nextFirst` is the next that will be added.
+    /// Drops all events. `nextFirst` is the next revision that will be added.
     void restart(long nextFirst) {
         for (int i = 0; i < size; i++) {
             noteGone(at(i));
@@ -99,10 +106,10 @@ final class RecentEvents {
         first = nextFirst;
     }
 
-    /// Forgets all events, since those of the next log entry won't all be added.
+    /// Drops all events, because some events of the next log entry will not be added.
     ///
-    /// @param index of that entry
-    /// @param before the newest revision before it
+    /// @param index the index of that entry
+    /// @param before the newest revision before that entry
     void beginGap(long index, long before) {
         restart(before + 1);
         noteGone(index, before);
@@ -121,9 +128,10 @@ final class RecentEvents {
         }
     }
 
-    /// The events from a revision on, which must not be below [#first()], up to the end of the revision that the `count`-th of
-    /// them is in, and then the first of the next revision, if there is one, by which it shows that these aren't all. Looks at
-    /// few of them, as the lock is held.
+    /// Returns the events from a revision on, which must not be below [#first()]. The result
+    /// extends to the end of the revision that contains the `count`-th event. It also includes the
+    /// first event of the next revision, if any, to show that more follow. Examines few events,
+    /// because the lock is held.
     List<WatchEvent> from(long revision, int count) {
         int low = place(revision);
         int high = size;
@@ -138,7 +146,8 @@ final class RecentEvents {
         return Arrays.asList(events);
     }
 
-    /// The newest revision that the log had made up to an entry, if that is known. Else a later one.
+    /// Returns the newest revision as of a log index if that is known, and otherwise a later
+    /// revision.
     ///
     /// @param newest the keyspace's newest revision
     long revisionAt(long index, long newest) {
@@ -151,12 +160,12 @@ final class RecentEvents {
         return next == size ? newest : at(next).revision() - 1;
     }
 
-    /// The place of the first event that is not before a revision.
+    /// Returns the position of the first event at or after a revision.
     private int place(long revision) {
         return place(event -> event.revision() < revision);
     }
 
-    /// The place of the first event that isn't `before`.
+    /// Returns the position of the first event that does not satisfy `before`.
     private int place(Predicate<WatchEvent> before) {
         int low = 0;
         int high = size;

@@ -14,39 +14,43 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// One stream's side of the hub: its watchers, and what waits for them.
+/// The subscription of one watch stream to the [WatchHub]. It holds the stream's watchers and the
+/// events queued for them.
 ///
-/// A watcher is in step, or behind and brought up pass by pass. All watchers in step share one queue. The queue is bounded;
-/// when it overflows it is dropped and the whole stream is lagging: those in step have had everything before revision
-/// [#from], and are brought up from there like the others. So a client that doesn't read costs no memory but that of its
-/// watchers.
+/// As in etcd, a watcher is synced or unsynced. A synced watcher receives events as they are
+/// applied. An unsynced watcher catches up from past events, one bounded pass at a time.
 ///
-/// All methods but [#offer] and [#fallBehind], which the apply thread calls with the lock held, belong to one thread, that of
-/// the stream.
+/// All synced watchers of the stream share one bounded queue. If the queue overflows, it is dropped
+/// and the whole stream is *lagging*. Its synced watchers have then received everything before
+/// revision [#from], and catch up from there like unsynced ones. A client that does not read
+/// therefore costs no memory beyond that of its watchers.
+///
+/// The apply thread calls [#offer], [#dropQueueBefore] and [#fallBehind] with the hub's lock held.
+/// The public methods belong to the stream's own thread.
 public final class Subscriber {
-    /// Events that may wait for a stream.
+    /// Limit on the number of events queued for a stream.
     private static final int QUEUED_MAX = 4_096;
 
-    /// Bytes of events that may wait for a stream, unless it is a single event.
+    /// Limit on the bytes of events queued for a stream. A single event may exceed it.
     private static final long QUEUED_BYTES_MAX = 1 << 20;
 
-    /// Bytes of events after which a stream takes no further revision at once.
+    /// The size of dequeued events after which [#take] starts no further revision.
     private static final long TAKEN_BYTES_MAX = 256 << 10;
 
     /// Bytes of events from which a queue counts as large.
     private static final long LARGE_QUEUE_BYTES = 64 << 10;
 
-    /// Recent events after which a pass over them looks at no further revision.
+    /// The number of recent events after which a catch-up pass starts no further revision.
     private static final int RECENT_SCANNED_MAX = 1_000;
 
-    /// Watchers that leave under one hold of the lock.
+    /// The number of watched ranges that are unregistered per acquisition of the lock.
     private static final int LEAVING_AT_ONCE = 256;
 
     private final WatchHub hub;
     private final WatchHub.Feed feed;
     private final Runnable wake;
 
-    /// The stream's own, without the lock.
+    /// Accessed only by the stream's thread, without the lock.
     private final Map<KeyRange, Interest> interests = new HashMap<>();
 
     private final Set<Watcher> behind = new LinkedHashSet<>();
@@ -58,14 +62,16 @@ public final class Subscriber {
     private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
     private long queuedBytes;
 
-    /// A copy of [#queuedBytes] that is only written while the queue is large, since that is dear.
+    /// A copy of [#queuedBytes] that is updated only while the queue is large, because volatile
+    /// writes are expensive.
     private volatile long largeQueueBytes;
 
     private boolean woken;
     private boolean lagging;
     private long from;
 
-    /// All watchers of one range on one stream, which the index knows as one.
+    /// The synced watchers of one stream that watch the same range. They share one entry in the
+    /// hub's range index.
     static final class Interest {
         private final Subscriber subscriber;
         private final List<Watcher> watchers = new ArrayList<>(1);
@@ -91,7 +97,8 @@ public final class Subscriber {
         wake.run();
     }
 
-    /// Apply thread, with the lock.
+    /// Queues an event, or marks the stream as lagging if the queue is full. Called on the apply
+    /// thread with the lock held.
     void offer(WatchEvent event, Interest interest, List<Subscriber> toWake) {
         if (lagging) {
             return;
@@ -115,19 +122,22 @@ public final class Subscriber {
         }
     }
 
-    /// Returns the bytes of the events that wait if there are more than 64 KiB, else 0.
+    /// Returns the size in bytes of the queued events if it exceeds 64 KiB, otherwise 0.
     public long largeQueueBytes() {
         return largeQueueBytes;
     }
 
-    /// Drops the queue if it has an event from before a revision. Apply thread, with the lock.
+    /// Drops the queue if it has an event older than a revision. Called on the apply thread with
+    /// the lock held.
     void dropQueueBefore(long revision, List<Subscriber> toWake) {
         if (!queue.isEmpty() && queue.getFirst().event.revision() < revision) {
             fallBehind(revision, toWake);
         }
     }
 
-    /// Apply thread, with the lock: from `revision` on, or from what waits on, watchers in step have to be brought up.
+    /// Drops the queue and marks the stream as lagging. Synced watchers must catch up from the
+    /// first queued event, or from `revision` if the queue was empty. Called on the apply thread
+    /// with the lock held.
     void fallBehind(long revision, List<Subscriber> toWake) {
         if (!lagging) {
             lagging = true;
@@ -146,7 +156,7 @@ public final class Subscriber {
         }
     }
 
-    /// The newest revision published.
+    /// Returns the newest published revision.
     public long revision() {
         synchronized (hub.lock()) {
             return counters().revision();
@@ -157,14 +167,16 @@ public final class Subscriber {
         return hub.keyspaceState(feed.keyspace());
     }
 
-    /// Makes a watcher. One without a start revision begins with what comes next.
+    /// Creates a watcher. Without a start revision, it starts with the next change.
     public Watcher watch(Watcher.Spec spec) {
         return watch(spec, Long.MAX_VALUE);
     }
 
-    /// Makes a watcher. One without a start revision begins with the first change after an entry of the log.
+    /// Creates a watcher. Without a start revision, it starts with the first change after the given
+    /// log entry.
     ///
-    /// @param index of that entry, not older than this subscriber; has been published if there is such an entry
+    /// @param index the index of that entry. The entry must not be older than this subscriber and,
+    ///     if it exists, must have been published
     public Watcher watch(Watcher.Spec spec, long index) {
         Watcher watcher;
         synchronized (hub.lock()) {
@@ -185,7 +197,7 @@ public final class Subscriber {
         return watcher;
     }
 
-    /// Puts a watcher in step. With the lock.
+    /// Marks a watcher as synced. The caller holds the lock.
     private void join(Watcher watcher) {
         Interest interest = interests.get(watcher.range());
         if (interest == null) {
@@ -198,7 +210,7 @@ public final class Subscriber {
         inStep++;
     }
 
-    /// Ends a watcher; what waits for it is dropped. One that has ended already is fine.
+    /// Cancels a watcher and drops its queued events. Does nothing if it is already closed.
     public void cancel(Watcher watcher) {
         if (!watcher.isOpen()) {
             return;
@@ -226,8 +238,10 @@ public final class Subscriber {
         }
     }
 
-    /// Has a watcher told of the past from a revision on by the store's history, which has it in parts. What was taken for it from there
-    /// on is too much for a response, and dropped by the caller.
+    /// Makes a watcher unsynced and rewinds it to a revision, so that it catches up from the
+    /// store's history, which can deliver a revision in fragments. Used when the events already
+    /// taken from that revision on are too large for one response. The caller discards those
+    /// events.
     public void lookUp(Watcher watcher, long revision) {
         if (!watcher.isOpen()) {
             return;
@@ -236,12 +250,13 @@ public final class Subscriber {
         watcher.returnTo(revision);
         behind.add(watcher);
         synchronized (hub.lock()) {
-            // It would be served by them again.
+            // Otherwise the recent events would serve the watcher again.
             feed.recent().restart(counters().revision() + 1);
         }
     }
 
-    /// Takes events that were just applied, about as many as one wants to send at once; none if nothing waits.
+    /// Dequeues newly applied events, about as many as should be sent at once. Returns an empty
+    /// list if none are queued.
     public List<EventBatch> take() {
         List<Waiting> taken;
         long bound;
@@ -291,7 +306,7 @@ public final class Subscriber {
         return batches;
     }
 
-    /// Whether watchers have to be brought up.
+    /// Returns whether any watcher needs to catch up.
     public boolean isBehind() {
         if (!behind.isEmpty()) {
             return true;
@@ -301,7 +316,8 @@ public final class Subscriber {
         }
     }
 
-    /// The newest revision if every watcher has been given all events up to it and none begins later.
+    /// Returns the newest revision if every watcher has received all events up to it and none has a
+    /// later start revision. Otherwise returns empty.
     public OptionalLong inStepRevision() {
         if (!behind.isEmpty()) {
             return OptionalLong.empty();
@@ -314,7 +330,8 @@ public final class Subscriber {
         }
     }
 
-    /// The newest revision if this watcher has been given all events up to it and doesn't begin later.
+    /// Returns the newest revision if this watcher has received all events up to it and has no
+    /// later start revision. Otherwise returns empty.
     public OptionalLong inStepRevision(Watcher watcher) {
         if (!watcher.isInStep()) {
             return OptionalLong.empty();
@@ -341,10 +358,11 @@ public final class Subscriber {
         return false;
     }
 
-    /// Brings up, from the recent events in memory, the watchers that they suffice for; those that thereby are up to date are in
-    /// step from then on. Call it when everything taken before has been sent, and [#takeExpired] right after it.
+    /// Runs one catch-up pass for the watchers that the recent events in memory can serve. Watchers
+    /// that reach the newest revision become synced. Call it after all previously taken events have
+    /// been sent, and call [#takeExpired] right after it.
     ///
-    /// @return what they missed; there may be more to do when this is sent
+    /// @return the missed events; another pass may be needed after they are sent
     public List<EventBatch> catchUpFromRecent() {
         Moment moment = moment();
         boolean includesInStep = moment.lagging && moment.from >= moment.first;
@@ -357,7 +375,7 @@ public final class Subscriber {
         List<WatchEvent> recent;
         synchronized (hub.lock()) {
             if (!pending.isEmpty() && lowest < feed.recent().first()) {
-                // Just evicted: it takes the history now.
+                // The events were just evicted, so the store's history is needed.
                 return List.of();
             }
             revision = counters().revision();
@@ -377,8 +395,8 @@ public final class Subscriber {
         return pass.batches(revision);
     }
 
-    /// What has to be looked up in the store's history; null if nothing. Call it after [#catchUpFromRecent], and [#takeExpired]
-    /// right after it.
+    /// Returns a request for the events that must be read from the store's history, or null if
+    /// there are none. Call it after [#catchUpFromRecent], and call [#takeExpired] right after it.
     public @Nullable CatchUp catchUpFromHistory() {
         Moment moment = moment();
         boolean includesInStep = moment.lagging && moment.from < moment.first;
@@ -388,7 +406,7 @@ public final class Subscriber {
                     feed.keyspace(), pending, lowest(pending), moment.revision, includesInStep);
         }
         if (includesInStep) {
-            // Nobody is left, or all are overtaken: there is nothing to look up.
+            // No watcher is left, or all need compacted revisions, so there is nothing to read.
             synchronized (hub.lock()) {
                 moved(pending, moment.revision, true);
             }
@@ -396,7 +414,7 @@ public final class Subscriber {
         return null;
     }
 
-    /// Where hub and stream stand at one moment.
+    /// The positions of the hub and of this stream, captured together under the lock.
     ///
     /// @param first the lowest revision from which on the recent events are complete
     private record Moment(
@@ -417,7 +435,9 @@ public final class Subscriber {
         }
     }
 
-    /// Who is behind and can, or can't, be served by the recent events. Those overtaken by compaction are noted as expired.
+    /// Returns the watchers that must catch up and that the recent events can serve, or cannot
+    /// serve if `byRecent` is false. Watchers that need a compacted revision are recorded as
+    /// expired.
     private List<CatchUp.Pending> pending(Moment moment, boolean byRecent, boolean includesInStep) {
         List<CatchUp.Pending> pending = new ArrayList<>();
         for (Watcher watcher : behind) {
@@ -452,7 +472,7 @@ public final class Subscriber {
         return lowest;
     }
 
-    /// Notes how far watchers were brought up. With the lock.
+    /// Records how far watchers have caught up. The caller holds the lock.
     private void moved(List<CatchUp.Pending> pending, long reached, boolean includesInStep) {
         long revision = counters().revision();
         if (includesInStep) {
@@ -468,7 +488,7 @@ public final class Subscriber {
         }
     }
 
-    /// Takes the result of a pass over the history.
+    /// Records the result of a catch-up pass over the store's history.
     public void complete(CatchUp.Result result) {
         synchronized (hub.lock()) {
             moved(result.catchUp().pending(), result.reached(), result.catchUp().includesInStep());
@@ -476,7 +496,8 @@ public final class Subscriber {
         expired.addAll(result.expired());
     }
 
-    /// Watchers that compaction has overtaken since the last call; they are ended by this.
+    /// Cancels and returns the watchers that were found, since the last call, to need a compacted
+    /// revision.
     public List<Watcher> takeExpired() {
         if (expired.isEmpty()) {
             return List.of();
@@ -492,19 +513,19 @@ public final class Subscriber {
         return ended;
     }
 
-    /// The first revision that a watcher may start at now.
+    /// Returns the compact revision, the oldest revision at which a watcher may start.
     public long compactRevision() {
         synchronized (hub.lock()) {
             return counters().compactRevision();
         }
     }
 
-    /// Watchers that are open.
+    /// Returns the number of open watchers.
     public int watchers() {
         return inStep + behind.size();
     }
 
-    /// Ends the stream and all its watchers.
+    /// Ends the subscription and all its watchers.
     public void close() {
         behind.clear();
         Iterator<Map.Entry<KeyRange, Interest>> left = interests.entrySet().iterator();

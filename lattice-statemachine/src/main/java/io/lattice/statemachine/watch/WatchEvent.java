@@ -7,10 +7,11 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import org.jspecify.annotations.Nullable;
 
-/// A change as all streams that tell of it share it: encoded by the first one that needs it, and the previous record is
-/// kept once it was read. Any thread.
+/// A watch event for one change of a key, shared by all streams that send it. The first stream that
+/// needs the event's protobuf encoding computes it, and the result is cached. The previous
+/// key-value (`prev_kv`) is also cached once it has been read. Thread-safe.
 public final class WatchEvent {
-    /// What an event takes besides its bytes: this object, the change, array headers, its places in queues.
+    /// Heap overhead of an event: this object, the change, array headers and its queue slots.
     private static final int OVERHEAD_BYTES = 160;
 
     private static final byte[] NOTHING = new byte[0];
@@ -22,33 +23,37 @@ public final class WatchEvent {
     private @Nullable RecentEvents charged;
     private int chargedBytes;
 
-    /// An event read from the history, where the log isn't known.
+    /// Creates an event that was read from the history, where its log index is unknown.
     WatchEvent(Change change) {
         this(change, -1);
     }
 
-    /// @param index of the log entry that made the change
+    /// Creates an event for a change that was just applied.
+    ///
+    /// @param index the index of the log entry that made the change
     WatchEvent(Change change, long index) {
         this.change = change;
         this.index = index;
     }
 
-    /// What happened.
+    /// Returns the change that this event reports.
     public Change change() {
         return change;
     }
 
-    /// The main revision at which it happened.
+    /// Returns the main revision of the change.
     public long revision() {
         return change.revision();
     }
 
-    /// The log entry that made it; -1 if it was read from the history.
+    /// Returns the index of the log entry that made the change, or -1 if it was read from the
+    /// history.
     long index() {
         return index;
     }
 
-    /// The encoded `mvccpb.Event` without the previous record. Not to be modified.
+    /// Returns the encoded `mvccpb.Event` without the previous key-value. The caller must not
+    /// modify the array.
     public synchronized byte[] encoded() {
         if (encoded == null) {
             encoded = Event.newBuilder().setType(type()).setKv(keyValue()).build().toByteArray();
@@ -70,15 +75,17 @@ public final class WatchEvent {
                 : RecordCodec.toKeyValue(change.key(), change.record());
     }
 
-    /// What follows [#encoded()] in the encoding of an event with `prev_kv`; empty if there was no record before the event's
-    /// revision, or that revision is compacted. Not to be modified.
+    /// Returns the encoded `prev_kv` field, to be appended to [#encoded()]. It is empty if the key
+    /// did not exist before the event's revision, or if that revision is compacted. The caller must
+    /// not modify the array.
     ///
-    /// @param view a view that shows the event
+    /// @param view a snapshot of the store that includes the event
     public byte[] previous(ReadView view) {
         if (knowsPrevious()) {
             return previous();
         }
-        // Not under the monitor, which the hub takes under its lock. Two threads may read the same.
+        // Read outside the monitor, which the hub takes while it holds its own lock. Two threads
+        // may both read the record.
         byte[] record = view.recordBefore(change);
         byte[] read =
                 record == null
@@ -98,7 +105,8 @@ public final class WatchEvent {
         return previous;
     }
 
-    /// [#previous(ReadView)], for when [#knowsPrevious()].
+    /// Returns the same as [#previous(ReadView)] without reading the store. Requires
+    /// [#knowsPrevious()] to be true.
     public synchronized byte[] previous() {
         if (previous == null) {
             if (!change.isCreation()) {
@@ -109,29 +117,30 @@ public final class WatchEvent {
         return previous;
     }
 
-    /// Whether [#previous(ReadView)] needs no view any more.
+    /// Returns whether the previous key-value is available without reading the store.
     public synchronized boolean knowsPrevious() {
         return previous != null || change.isCreation();
     }
 
-    /// What it takes in memory before anything is encoded, bytes.
+    /// Returns the event's size in memory, in bytes, excluding cached encodings.
     int weight() {
         return OVERHEAD_BYTES + change.bytes();
     }
 
-    /// Returns about how many bytes it holds now, with the previous record if that was read.
+    /// Returns the event's approximate size in bytes, including the previous key-value if it was
+    /// read.
     public synchronized int heldBytes() {
         return weight() + (previous == null ? 0 : previous.length);
     }
 
-    /// From here on it counts in `events`, and what is encoded later too.
+    /// Charges this event's memory to `events`, including encodings that are cached later.
     synchronized void enter(RecentEvents events) {
         charged = events;
         chargedBytes = weight();
         events.charge(chargedBytes);
     }
 
-    /// It is no longer kept there.
+    /// Removes this event's charge from the buffer of recent events, which has dropped it.
     synchronized void leave() {
         if (charged != null) {
             charged.charge(-chargedBytes);

@@ -13,16 +13,19 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Where the applied changes meet those who watch. The apply thread publishes each entry once its view shows; every change is
-/// looked up in an index of ranges and handed, as a reference, to each stream that has a watcher for it, once a stream and
-/// range. Streams take and send on threads of their own.
+/// Distributes applied changes to watch streams. The apply thread publishes each log entry once it
+/// is visible to readers. The hub looks up each change in an index of watched ranges, and queues a
+/// reference to it once for each stream and matching range. Streams dequeue and send events on
+/// their own threads.
 ///
-/// One lock guards everything in here and the subscribers' queues. It is held for moments only: while an entry is matched,
-/// while a stream takes what waits, or while a watcher comes or goes. Nothing is read, encoded, sent or called back under it.
+/// One lock guards the hub and the queues of all streams. It is held only briefly: to match an
+/// entry, to dequeue events, or to add or remove a watcher. No disk read, encoding, sending or
+/// callback happens under it.
 ///
-/// For a keyspace that nobody watches nothing is kept.
+/// The hub keeps no events for a keyspace (one tenant's key-value store) that has no watch stream.
 public final class WatchHub {
-    /// Recent events kept for each watched keyspace, so that a stream that is a little behind needs no disk.
+    /// Limit on the recent events kept for each watched keyspace. They let a stream that is
+    /// slightly behind catch up without disk reads.
     private static final long RECENT_BYTES_MAX = 16 << 20;
 
     private static final int RECENT_COUNT_MAX = 1 << 16;
@@ -38,25 +41,26 @@ public final class WatchHub {
         this(RECENT_BYTES_MAX, RECENT_COUNT_MAX);
     }
 
-    /// With other bounds for the recent events of a keyspace.
+    /// Creates a hub with custom limits on the recent events kept for each keyspace.
     public WatchHub(long recentBytesMax, int recentCountMax) {
         this.recentBytesMax = recentBytesMax;
         this.recentCountMax = recentCountMax;
     }
 
-    /// Lowers the bound on the recent events of each keyspace, or raises it up to the default.
+    /// Sets the byte limit on the recent events of each keyspace, capped at the default.
     public void limitRecent(long bytesMax) {
         recentBytesMax = Math.min(RECENT_BYTES_MAX, bytesMax);
     }
 
-    /// The changes of one keyspace and who wants them. Guarded by the lock.
+    /// The watch state of one keyspace: its recent events, its index of watched ranges and its
+    /// subscribed streams. Guarded by the hub's lock.
     static final class Feed {
         private final int keyspace;
         private final RangeIndex<Subscriber.Interest> index = new RangeIndex<>();
         private final RecentEvents recent;
         private final Set<Subscriber> subscribers = new HashSet<>();
 
-        /// Of the events since the queues were last checked for old ones.
+        /// The size of the events added since the queues were last checked for old events.
         private long addedBytes;
 
         Feed(int keyspace, RecentEvents recent) {
@@ -77,15 +81,17 @@ public final class WatchHub {
         }
     }
 
-    /// Whether [#publish] should be given the changes. A hint: publishing without them is right, too.
+    /// Returns whether [#publish] should be given the changes. This is only a hint: publishing
+    /// without them is also correct.
     public boolean wantsChanges() {
         return wanted;
     }
 
-    /// Tells of an applied entry, after readers can see it. Apply thread only; doesn't wait for any client.
+    /// Publishes an applied entry, after it has become visible to readers. Called only on the apply
+    /// thread. Never waits for a client.
     ///
-    /// @param changes what the entry changed, null if it was not recorded
-    /// @param untold ranges in which deletions are missing among the changes
+    /// @param changes the entry's changes, or null if they were not recorded
+    /// @param untold the ranges whose deletions are not all included in `changes`
     public void publish(
             StoreMetadata after, @Nullable List<Change> changes, List<KeyRange> untold) {
         List<Subscriber> woken = new ArrayList<>();
@@ -126,15 +132,16 @@ public final class WatchHub {
         }
     }
 
-    /// A queue keeps its events alive after they have left the recent ones. Dropping such queues
-    /// bounds all queues of a keyspace together by twice its recent events.
+    /// Drops the queues that reference events already evicted from the recent events, because a
+    /// queue keeps those in memory. This bounds all queues of a keyspace together by twice the
+    /// limit on its recent events.
     private static void dropOldQueues(Feed feed, List<Subscriber> woken) {
         feed.addedBytes = 0;
         long first = feed.recent.first();
         feed.subscribers.forEach(subscriber -> subscriber.dropQueueBefore(first, woken));
     }
 
-    /// Whoever watches keys of a range has to look up what the entry did to them.
+    /// Makes the streams that watch keys in a range read the entry's changes from the history.
     private void leaveBehind(
             KeyRange range, StoreMetadata before, long index, List<Subscriber> woken) {
         Feed feed = feeds.get(KeyCodec.keyspaceOf(range.lower()));
@@ -153,7 +160,8 @@ public final class WatchHub {
         }
     }
 
-    /// Nobody recorded what changed: whoever was in step has to look it up.
+    /// Handles an entry whose changes were not recorded: synced watchers must read them from the
+    /// history.
     private void skip(StoreMetadata before, StoreMetadata after, List<Subscriber> woken) {
         for (Feed feed : feeds.values()) {
             long last = before.keyspace(feed.keyspace).revision();
@@ -166,8 +174,8 @@ public final class WatchHub {
         }
     }
 
-    /// Goes on with another store, or with the first one. Watchers look up what they missed in it; what they had already
-    /// been told of is not told again.
+    /// Switches to a newly opened store, which may be the first one. Watchers read the events that
+    /// they missed from its history. Events already delivered are not repeated.
     public void restart(StoreMetadata opened) {
         List<Subscriber> woken = new ArrayList<>();
         synchronized (lock) {
@@ -184,9 +192,10 @@ public final class WatchHub {
         woken.forEach(Subscriber::wake);
     }
 
-    /// Begins a stream of watchers on one keyspace.
+    /// Subscribes a watch stream to one keyspace.
     ///
-    /// @param wake called, on any thread and without a lock, when there may be something to take; must not block or throw
+    /// @param wake called when events may be available, on any thread and without a lock held; must
+    ///     not block or throw
     public Subscriber subscribe(int keyspace, Runnable wake) {
         synchronized (lock) {
             Feed feed = feeds.get(keyspace);
@@ -205,7 +214,7 @@ public final class WatchHub {
         }
     }
 
-    /// Ends a stream whose watchers are gone. Caller holds the lock.
+    /// Removes a stream whose watchers have been removed. The caller holds the lock.
     void unsubscribe(Subscriber subscriber, Feed feed) {
         feed.subscribers.remove(subscriber);
         if (feed.subscribers.isEmpty()) {
@@ -214,7 +223,7 @@ public final class WatchHub {
         }
     }
 
-    /// The counters of a keyspace as last published. Caller holds the lock.
+    /// Returns a keyspace's revision counters as last published. The caller holds the lock.
     Keyspace keyspaceState(int keyspace) {
         StoreMetadata current = state;
         return current == null ? Keyspace.empty(keyspace) : current.keyspace(keyspace);
@@ -224,7 +233,7 @@ public final class WatchHub {
         return lock;
     }
 
-    /// Bytes that the recent events of a keyspace take; 0 if nobody watches it.
+    /// Returns the size in bytes of a keyspace's recent events, or 0 if it has no watch stream.
     public long recentBytes(int keyspace) {
         synchronized (lock) {
             Feed feed = feeds.get(keyspace);

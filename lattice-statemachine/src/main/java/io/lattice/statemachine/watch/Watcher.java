@@ -3,7 +3,9 @@ package io.lattice.statemachine.watch;
 import io.lattice.statemachine.mvcc.Change;
 import io.lattice.statemachine.mvcc.KeyRange;
 
-/// One watch of a range. Belongs to the thread of its [Subscriber]'s stream.
+/// One watch on a key or key range within a watch stream. It tracks the next revision to deliver
+/// and whether the watch is synced. Used only by the stream's thread, which also owns the
+/// [Subscriber].
 public final class Watcher {
     private final Spec spec;
     private final long createdAt;
@@ -11,14 +13,15 @@ public final class Watcher {
     private boolean inStep;
     private boolean open = true;
 
-    /// What is asked for.
+    /// The parameters of a watch, as requested by the client.
     ///
-    /// @param id the stream's name for it
-    /// @param range not empty
-    /// @param startRevision the first revision of interest, 0 for what comes next; not negative
-    /// @param wantsPrevious whether events shall come with the record before them
-    /// @param skipsPuts leave out puts
-    /// @param skipsDeletions leave out deletions
+    /// @param id the watch id within its stream
+    /// @param range the watched keys; not empty
+    /// @param startRevision the first revision to deliver, or 0 to start with the next change; not
+    ///     negative
+    /// @param wantsPrevious whether events include the previous key-value (`prev_kv`)
+    /// @param skipsPuts whether put events are filtered out
+    /// @param skipsDeletions whether delete events are filtered out
     public record Spec(
             long id,
             KeyRange range,
@@ -33,7 +36,10 @@ public final class Watcher {
         }
     }
 
-    /// @param createdAt for one without a start revision, the last one before its first
+    /// Creates a watcher.
+    ///
+    /// @param createdAt the revision at creation; a watcher without a start revision starts after
+    ///     it
     Watcher(Spec spec, long createdAt) {
         this.spec = spec;
         this.createdAt = createdAt;
@@ -48,7 +54,7 @@ public final class Watcher {
         return spec.range();
     }
 
-    /// The first revision asked for, 0 if it was to begin with what comes next.
+    /// Returns the requested start revision, or 0 if the watch starts with the next change.
     public long startRevision() {
         return spec.startRevision();
     }
@@ -57,23 +63,25 @@ public final class Watcher {
         return spec.wantsPrevious();
     }
 
-    /// The newest revision when it was made; of one without a start revision the last one that it isn't told of: it gets exactly what
-    /// is newer.
+    /// Returns the newest revision when this watcher was created. A watcher without a start
+    /// revision receives exactly the events after this revision.
     public long createdAt() {
         return createdAt;
     }
 
-    /// False once it was cancelled or overtaken by compaction: nothing may be sent for it any more.
+    /// Returns false once the watcher was cancelled, including because of compaction. Nothing may
+    /// be sent for it after that.
     public boolean isOpen() {
         return open;
     }
 
-    /// Whether it gets changes as they are applied, rather than being brought up from the past.
+    /// Returns whether the watcher is synced: it receives changes as they are applied, rather than
+    /// catching up from past events.
     public boolean isInStep() {
         return inStep;
     }
 
-    /// The lowest revision that it may be told of.
+    /// Returns the lowest revision that may be delivered to this watcher.
     long next() {
         return next;
     }
@@ -82,7 +90,8 @@ public final class Watcher {
         next = Math.max(next, revision);
     }
 
-    /// It has to be told again from a revision on.
+    /// Makes the watcher unsynced and rewinds it, so that events from a revision on are delivered
+    /// again.
     void returnTo(long revision) {
         next = revision;
         inStep = false;

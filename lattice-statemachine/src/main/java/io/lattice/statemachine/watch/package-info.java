@@ -1,6 +1,9 @@
-/// Tells watchers what was applied. The apply thread hands each change to the streams that watch its key and never waits for
-/// one of them; a stream that falls behind, or begins in the past, is brought up from the recent changes in memory or from
-/// the store's history. Knows nothing of the wire but an event's encoding, and no threads of its own.
+/// Delivers applied changes to watchers. The apply thread queues each change for the watch streams
+/// that watch its key, and never waits for a stream. A stream that falls behind, or a watcher that
+/// starts at a past revision, catches up from recent events in memory or from the store's history.
+///
+/// This package starts no threads. It knows nothing of the wire protocol except how to encode an
+/// event.
 @NullMarked
 package io.lattice.statemachine.watch;
 
