@@ -10,8 +10,11 @@ import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
 import org.jspecify.annotations.Nullable;
 
-/// Whether who asked for a command may have it, by the users and roles right before it. What isn't about keys or users has been
-/// settled by the node that proposed it. Apply thread only.
+/// Checks at apply time whether the user who sent a command has permission to run it. The check
+/// uses the users and roles as they are immediately before the command.
+///
+/// Commands that concern neither keys nor users pass, because the proposing node has already
+/// authorized them. Only the apply thread uses this class.
 final class AccessChecks {
     private final Lessor lessor;
 
@@ -19,7 +22,7 @@ final class AccessChecks {
         this.lessor = lessor;
     }
 
-    /// What a command is refused for, null if it may go on.
+    /// Returns the reason to refuse a command, or null if the command is permitted.
     @Nullable Refusal refusal(EntryBatch batch, int keyspace, Command command) {
         AuthState auth = batch.keyspace(keyspace).auth();
         if (!auth.enabled()) {
@@ -32,7 +35,8 @@ final class AccessChecks {
                                 command.getRequester().getName(),
                                 command.getRequester().getAuthRevision())
                         : Requester.NOBODY;
-        // What is known of it holds until users or roles change, and not for a request from before.
+        // Cached lease permissions are valid until users or roles change. They do not apply to a
+        // request that was authenticated before the last change.
         lessor.attachAs(
                 requester.revision() >= auth.revision()
                         ? new Requester(requester.name(), auth.revision())

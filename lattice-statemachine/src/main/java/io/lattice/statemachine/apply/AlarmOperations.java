@@ -16,10 +16,11 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Raises and clears a tenant's alarms, and tells what they forbid. Alarms are replicated, so every replica refuses the same
-/// commands. Apply thread only.
+/// Activates and deactivates a tenant's etcd alarms (NOSPACE and CORRUPT), and decides which
+/// commands the active alarms forbid. Alarms are replicated, so every replica refuses the same
+/// commands. Only the apply thread uses this class.
 final class AlarmOperations {
-    /// Clients may raise alarms in the name of any member.
+    /// The limit on active alarms. It is needed because clients may raise alarms for any member id.
     private static final int ALARMS_MAX = 64;
 
     private static final Comparator<AlarmMember> ORDER =
@@ -28,8 +29,8 @@ final class AlarmOperations {
 
     private AlarmOperations() {}
 
-    /// What a command is refused for while these alarms stand: as in etcd, NOSPACE forbids what stores more, CORRUPT
-    /// everything that writes.
+    /// Returns the reason to refuse a command under the given alarms, or null if there is none. As
+    /// in etcd, NOSPACE forbids commands that store more data, and CORRUPT forbids all writes.
     static @Nullable Refusal refusal(List<AlarmMember> alarms, Command command) {
         if (alarms.isEmpty()) {
             return null;
@@ -78,14 +79,14 @@ final class AlarmOperations {
         };
     }
 
-    /// Applies a request; the response holds the alarms that it was about.
+    /// Applies an alarm request. The response lists the alarms that it queried or affected.
     static Outcome apply(
             EntryBatch batch, int keyspace, AlarmRequest request, ResponseHeaders headers) {
         Keyspace before = batch.keyspace(keyspace);
         AlarmMember subject =
                 AlarmMember.newBuilder()
                         .setMemberID(request.getMemberID())
-                        // Clients may know more alarms than we do.
+                        // Clients may send alarm types that this version does not know.
                         .setAlarmValue(request.getAlarmValue())
                         .build();
         boolean stands = before.alarms().contains(subject);
@@ -111,7 +112,7 @@ final class AlarmOperations {
                 }
             }
             case UNRECOGNIZED -> {
-                // Nothing that is known to be asked for.
+                // An unknown action has no effect.
             }
         }
         return new Outcome.Applied(response.build(), before.revision());

@@ -38,9 +38,12 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 
-/// The commands about users and roles, and logins. Whether the requester may give them has been checked. Apply thread only.
+/// Applies the commands of etcd's Auth service: logins, changes to users and roles, and enabling or
+/// disabling authentication. The caller has already checked the requester's permission. Only the
+/// apply thread uses this class.
 final class AuthOperations {
-    /// Every change copies the users of its keyspace, and all are in memory.
+    /// The size limit for the users and roles of one keyspace (tenant). They are all held in
+    /// memory, and every change copies them.
     private static final long BYTES_MAX = 16 << 20;
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -60,7 +63,7 @@ final class AuthOperations {
         this.headers = headers;
     }
 
-    /// What a command comes to: another state, or a refusal.
+    /// The result of an auth command: either the resulting state or a refusal.
     private sealed interface Change {
         record To(AuthState after) implements Change {}
 
@@ -75,9 +78,9 @@ final class AuthOperations {
         return new Change.Refused(refusal);
     }
 
-    /// Applies a command.
+    /// Applies an auth command and returns its outcome.
     ///
-    /// @param index of the log entry
+    /// @param index the index of the log entry that contains the command
     Outcome apply(EntryBatch batch, int keyspace, AuthCommand command, long index) {
         Keyspace before = batch.keyspace(keyspace);
         if (command.hasLogin()) {
@@ -117,7 +120,7 @@ final class AuthOperations {
                 keyspace.revision());
     }
 
-    /// What a change makes void.
+    /// Invalidates the tokens that a change revokes.
     private void takeTokens(int keyspace, AuthCommand command) {
         switch (command.getOperationCase()) {
             case DISABLE -> tokens.takenAll(keyspace);
@@ -134,7 +137,7 @@ final class AuthOperations {
                     ROLE_REVOKE_PERMISSION,
                     LOGIN,
                     OPERATION_NOT_SET -> {
-                // Tokens stay good.
+                // Existing tokens remain valid.
             }
         }
     }
@@ -189,7 +192,7 @@ final class AuthOperations {
                                 .build()));
     }
 
-    /// As text, since that is how etcd replicates it.
+    /// Decodes a password hash. It arrives as Base64 text, because etcd replicates it that way.
     private static ByteString hash(String base64) {
         return ByteString.copyFrom(Base64.getDecoder().decode(base64));
     }
@@ -221,7 +224,7 @@ final class AuthOperations {
             return refused(Refusal.USER_NOT_FOUND);
         }
         String role = request.getRole();
-        // The role root needn't have been made: it may do everything in any case.
+        // The root role does not have to exist: it has all permissions anyway.
         if (!role.equals(AuthState.ROOT) && auth.role(role) == null) {
             return refused(Refusal.ROLE_NOT_FOUND);
         }

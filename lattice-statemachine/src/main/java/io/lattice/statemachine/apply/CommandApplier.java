@@ -22,7 +22,9 @@ import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.txn.TxnExecutor;
 import org.jspecify.annotations.Nullable;
 
-/// Applies one command to the batch of its log entry. Apply thread only.
+/// Applies one replicated command, such as a put, a transaction or a lease grant. It first checks
+/// alarms and permissions, then adds the command's changes to the write batch of its log entry.
+/// Only the apply thread uses this class.
 final class CommandApplier {
     private final LeaseLookup leases;
     private final LeaseOperations leaseOperations;
@@ -38,10 +40,11 @@ final class CommandApplier {
         this.access = new AccessChecks(lessor);
     }
 
-    /// Applies a command and returns what became of it; a null answer means that nobody wants to know.
+    /// Applies a command and returns its outcome. The result may be null if `wantsOutcome` is
+    /// false.
     ///
-    /// @param position of the log entry that it is in
-    /// @param room for the answer
+    /// @param position the position of the log entry that contains the command
+    /// @param room the size budget for the response
     @Nullable Outcome apply(
             EntryBatch batch,
             Command command,

@@ -29,16 +29,19 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Writes log entries to the store, each in one batch. Two things bound what that takes, whatever is in the log:
+/// Applies committed Raft log entries to the store, normally with one atomic write batch per entry.
+/// Two mechanisms bound the time and memory that this takes, whatever the log contains:
 ///
-/// - Deletions of many keys are written bit by bit, before the entries that follow, see [SweepStep].
-/// - An entry that changes very much gets several batches. Each ends behind a command and says how far the entry has come, so
-///   that after a crash the rest is applied.
+/// - A deletion of many keys becomes a sweep. Its keys are hidden at once, and are removed from the
+///   store in steps that run before later entries. See [SweepStep].
+/// - An entry that changes a lot of data is split into several batches. Each batch ends after a
+///   command and records the progress, so that a restart after a crash applies only the rest.
 ///
-/// Apply thread only.
+/// Only the apply thread applies entries.
 final class EntryApplier {
-    /// With so many deletions left there is a step before every entry, with twice as many there are two, and so on: they are
-    /// compared with every record that is read.
+    /// With this many pending sweeps, one step runs before every entry; with twice as many, two
+    /// steps run, and so on. The backlog must stay short, because every record that is read is
+    /// compared with every pending sweep.
     private static final int SWEEPS_PER_STEP = 16;
 
     private final RocksStore store;
@@ -50,13 +53,14 @@ final class EntryApplier {
     private final SweepLimits limits;
     private final WriteBuffer buffer;
 
-    /// Whether the store says what format it is in: it does with the first entry that writes to it.
+    /// Whether the store contains its format version. The first entry that writes to it adds that.
     private boolean marked;
 
     private int sweptKeys;
     private volatile Operations operations = Operations.NONE;
 
-    /// Whether an entry was applied. Only the first one may have been begun by an earlier process.
+    /// Whether this process has started to apply an entry. Only the first entry can have been
+    /// partly applied by an earlier process.
     private boolean begun;
 
     EntryApplier(
@@ -82,25 +86,28 @@ final class EntryApplier {
         return lessor;
     }
 
-    /// What was applied since the store was opened. Any thread.
+    /// Returns the operations applied since the store was opened. Any thread may call this.
     Operations operations() {
         return operations;
     }
 
-    /// How many keys were deleted bit by bit since this was last asked.
+    /// Returns the number of keys that sweep steps have deleted since the previous call.
     int takeSweptKeys() {
         int taken = sweptKeys;
         sweptKeys = 0;
         return taken;
     }
 
-    /// What became of an entry.
+    /// The result of applying one log entry.
     ///
-    /// @param after the state that holds now
-    /// @param changes null if nobody wanted to know them, or they are too many
-    /// @param untold ranges in which deletions are missing among `changes`
-    /// @param compactions the keyspaces in whose history there may be more to drop, and up to where they are compacted
-    /// @param outcomes for each proposal those of its commands, or an empty list if they are of no interest
+    /// @param after the state after the entry
+    /// @param changes the key changes for watchers, or null if they were not requested or are too
+    ///     many
+    /// @param untold the key ranges whose deletions are missing from `changes`
+    /// @param compactions the compact revision of each keyspace (tenant) that may have more history
+    ///     to remove
+    /// @param outcomes the outcomes of each proposal's commands, or an empty list for a proposal
+    ///     whose outcomes were not requested
     record Applied(
             StoreMetadata after,
             @Nullable List<Change> changes,
@@ -108,10 +115,10 @@ final class EntryApplier {
             Map<Integer, Long> compactions,
             List<List<Outcome>> outcomes) {}
 
-    /// Applies an entry whole.
+    /// Applies all commands of a log entry.
     ///
-    /// @param before the state before it
-    /// @param watched whether the changes are of interest
+    /// @param before the state before the entry
+    /// @param watched whether to collect the key changes for watchers
     Applied apply(
             StoreMetadata before,
             LogPosition position,
@@ -130,7 +137,7 @@ final class EntryApplier {
         }
     }
 
-    /// The place of the last tick among the commands, or -1.
+    /// Returns the index of the last lease clock tick among the commands, or -1 if there is none.
     private static int lastTick(CommandBatch batch) {
         int last = -1;
         int place = 0;
@@ -169,14 +176,14 @@ final class EntryApplier {
         return before.withSweeps(sweeps);
     }
 
-    /// The application of one entry.
+    /// Holds the working state while one log entry is applied, across all of its write batches.
     private final class Run {
         private final LogPosition position;
         private final int lastTick;
         private final Map<Integer, Long> compactions;
         private final boolean watched;
 
-        /// Commands that an earlier process has applied.
+        /// The number of commands of this entry that an earlier process has already applied.
         private final int done;
 
         private final ResponseBudget room = new ResponseBudget();
@@ -221,7 +228,7 @@ final class EntryApplier {
             List<List<Outcome>> outcomes = new ArrayList<>(batch.getProposalsCount());
             int place = 0;
             for (Proposal proposal : batch.getProposalsList()) {
-                // Nobody waits for what an earlier process has applied in part.
+                // No client waits for a proposal that an earlier process has partly applied.
                 boolean wanted = place >= done && wantsOutcomes.test(proposal.getOrigin());
                 List<Outcome> answers =
                         wanted ? new ArrayList<>(proposal.getCommandsCount()) : List.of();
@@ -246,7 +253,8 @@ final class EntryApplier {
             return new Applied(after, entry.changes(), entry.untold(), compactions, outcomes);
         }
 
-        /// Not before a tick: which leases it revokes depends on the state before the entry.
+        /// Writes the batch so far if it is large. An entry is never split before a tick, because
+        /// the leases that a tick revokes depend on the state before the entry.
         private void writePartIfLarge(int commands) {
             entry.makeRoom();
             if (commands <= lastTick || !entry.isLarge()) {

@@ -15,7 +15,8 @@ import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import org.jspecify.annotations.Nullable;
 
-/// The commands about leases. Apply thread only.
+/// Applies the lease commands and builds their responses: grant, revoke, renew, and the tick that
+/// advances the replicated lease clock. Only the apply thread uses this class.
 final class LeaseOperations {
     private final Lessor lessor;
     private final ResponseHeaders headers;
@@ -25,10 +26,11 @@ final class LeaseOperations {
         this.headers = headers;
     }
 
-    /// Makes a lease.
+    /// Grants a lease.
     Outcome grant(EntryBatch batch, int keyspace, LeaseGrantRequest request) {
         if (request.getID() == 0) {
-            // Lease 0 means none. The gateway has chosen an id, so nobody sees this.
+            // Lease 0 means no lease. The gateway always chooses an id, so no client sees this
+            // refusal.
             return new Outcome.Refused(Refusal.LEASE_NOT_FOUND);
         }
         if (!lessor.grant(batch, keyspace, request.getID(), request.getTTL())) {
@@ -44,7 +46,7 @@ final class LeaseOperations {
         return new Outcome.Applied(response, revision);
     }
 
-    /// Ends a lease and deletes its keys.
+    /// Revokes a lease and deletes its keys.
     Outcome revoke(EntryBatch batch, int keyspace, LeaseRevokeRequest request) {
         if (!lessor.revoke(batch, keyspace, request.getID())) {
             return new Outcome.Refused(Refusal.LEASE_NOT_FOUND);
@@ -70,7 +72,7 @@ final class LeaseOperations {
                 : new Outcome.Applied(renewed.build(), batch.keyspace(keyspace).revision());
     }
 
-    /// Moves the time.
+    /// Advances the lease clock and revokes expired leases.
     Outcome tick(EntryBatch batch, LeaseTick tick, long term) {
         LeaseTicked.Builder ticked = LeaseTicked.newBuilder();
         if (lessor.tick(batch, tick, term)) {

@@ -11,13 +11,15 @@ import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import java.util.List;
 
-/// Keeps who the members are and what they tell about themselves. Apply thread only.
+/// Applies the commands that concern cluster members: changes to the member list, the attributes
+/// that a member publishes about itself, and raising the cluster's feature level (the set of
+/// commands and formats that all members support). Only the apply thread uses this class.
 final class MemberOperations {
     private MemberOperations() {}
 
-    /// Changes the members; the response holds those after the change.
+    /// Applies a membership change. The response contains the member list after the change.
     ///
-    /// @param revision to answer with
+    /// @param revision the revision to report in the outcome
     static Outcome change(EntryBatch batch, ChangeMembers change, long revision) {
         AgreedMembers before =
                 batch.agreedMembers().isEmpty()
@@ -33,7 +35,7 @@ final class MemberOperations {
         }
         AgreedMembers after = after(before, change);
         if (change.hasRemove()) {
-            // Another machine may get the node's name.
+            // Another machine may later reuse the node's name.
             before.find(change.getRemove())
                     .ifPresent(removed -> batch.unpublish(removed.getNodeId()));
         }
@@ -56,7 +58,8 @@ final class MemberOperations {
         };
     }
 
-    /// A node that was at one of the others of its URLs stays there if it may.
+    /// Returns the member with its peer URLs replaced. The member keeps its recorded Raft address
+    /// if that address is still among the URLs.
     private static ClusterMember moved(ClusterMember.Builder member, List<String> peerUrls) {
         member.clearPeerUrls().addAllPeerUrls(peerUrls);
         boolean stays = AgreedMembers.addressesOf(member.build()).contains(member.getRaftAddress());
@@ -67,7 +70,8 @@ final class MemberOperations {
         return members.find(id).orElseThrow().toBuilder();
     }
 
-    /// Keeps what a member says about itself. One that was added by its peer URL has a node from now on.
+    /// Stores the attributes that a node publishes. If a member was added with the node's peer URL
+    /// and has no node yet, this binds the member to the node.
     static void publish(EntryBatch batch, PublishMember member) {
         batch.publish(member);
         AgreedMembers agreed = batch.agreedMembers();
@@ -76,7 +80,7 @@ final class MemberOperations {
                 .ifPresent(place -> batch.agree(agreed.with(taken(place, member))));
     }
 
-    /// From now on what is written may be of a feature level. It never goes down.
+    /// Raises the feature level that later writes may use. The level never decreases.
     static void raiseLevel(EntryBatch batch, int level) {
         StoreMetadata.requireKnown(level);
         if (level > batch.featureLevel()) {

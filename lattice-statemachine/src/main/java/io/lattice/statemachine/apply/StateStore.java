@@ -26,12 +26,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// The replicated state of one Raft group, on disk: applies log entries in order and shows the newest result to readers.
+/// The on-disk state machine of one Raft group. It applies log entries in order and exposes the
+/// latest state to readers through views, which are consistent read snapshots. The state is divided
+/// into keyspaces, one per tenant.
 ///
-/// One thread applies and advances; any thread may take views, checkpoints and flushes. The store has no log of its own: after
-/// a crash it reopens at the position of its last flush, and the Raft log brings it forward again.
+/// One thread calls [#apply] and [#advance]. Any thread may take views, create checkpoints and
+/// flush. The store has no write-ahead log of its own. After a crash it reopens at the position of
+/// its last flush, and replaying the Raft log restores the rest.
 ///
-/// An exception out of [#apply] or [#advance] means that this replica can't go on; the store refuses everything after it.
+/// An exception from [#apply] or [#advance] means that this replica cannot continue. After a
+/// failure the store rejects all further entries.
 public final class StateStore implements AutoCloseable {
     private final RocksStore store;
     private final StoreOptions options;
@@ -78,12 +82,14 @@ public final class StateStore implements AutoCloseable {
 
     /// Opens the store in `directory`, creating it if absent.
     ///
-    /// @throws StorageException if another process holds the directory, or it holds something else, another format or damage
+    /// @throws StorageException if another process has locked the directory, or if the directory
+    ///     holds unrelated data, an unsupported format or a damaged store
     public static StateStore open(Path directory, StoreOptions options) {
         return open(directory, options, new WatchHub(), SweepLimits.DEFAULT);
     }
 
-    /// The same, with other limits, which must be those of all replicas, and headers that hold revisions only.
+    /// Opens the store with the given limits for large deletions, which must be equal on all
+    /// replicas. Response headers contain only the revision.
     public static StateStore open(
             Path directory, StoreOptions options, WatchHub watches, SweepLimits sweepLimits) {
         return open(
@@ -95,7 +101,7 @@ public final class StateStore implements AutoCloseable {
                 TokenListener.NONE);
     }
 
-    /// The same, for a store whose changes are watched and whose responses are served.
+    /// Opens a store that serves clients and watchers, with the default limits for large deletions.
     public static StateStore open(
             Path directory,
             StoreOptions options,
@@ -105,13 +111,14 @@ public final class StateStore implements AutoCloseable {
         return open(directory, options, watches, SweepLimits.DEFAULT, headers, tokens);
     }
 
-    /// The same with all that can be chosen.
+    /// Opens the store with all options given explicitly.
     ///
-    /// @param watches told of every applied entry, after it shows in [#view()]. It may outlive this store and go on with
-    ///     another one that is not behind
-    /// @param sweepLimits those of all replicas
-    /// @param headers makes those of the responses to commands
-    /// @param tokens hears of the tokens that the log gives; it may outlive this store, too
+    /// @param watches is notified of every applied entry once the entry is visible in [#view()]. It
+    ///     may outlive this store and continue with another store that has applied at least as much
+    /// @param sweepLimits the limits for large deletions; they must be equal on all replicas
+    /// @param headers creates the headers of the responses to commands
+    /// @param tokens is notified of the auth tokens that log entries issue and revoke; it may also
+    ///     outlive this store
     public static StateStore open(
             Path directory,
             StoreOptions options,
@@ -128,20 +135,24 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /// The position of the last entry applied or passed over. Right after opening: the durable one.
+    /// Returns the position of the last entry that was applied or skipped. Right after opening,
+    /// this is the last durable position.
     public LogPosition applied() {
         return applied;
     }
 
-    /// Applies one log entry and publishes the result to readers. A crash leaves whole commands, and [#applied()] then is the
-    /// entry before.
+    /// Applies one log entry and publishes the result to readers. A crash never leaves a command
+    /// partly applied. If it interrupts the entry, [#applied()] returns the previous entry after
+    /// the restart.
     ///
-    /// @param position the entry's place, behind every earlier one
-    /// @param batch the entry
-    /// @param wantsOutcomes tells by a proposal's origin whether its outcomes are of interest here; for the others no response
-    ///     is built
-    /// @return for each proposal its commands' outcomes in order, or an empty list if they are of no interest
-    /// @throws StorageException if the store fails; the entry may then be applied or not, in any case whole
+    /// @param position the position of the entry, which must follow all earlier ones
+    /// @param batch the contents of the entry
+    /// @param wantsOutcomes tests, given a proposal's origin, whether this node needs its outcomes;
+    ///     no responses are built for other proposals
+    /// @return the outcomes of each proposal's commands in order, or an empty list for a proposal
+    ///     whose outcomes are not needed
+    /// @throws StorageException if the store fails; the entry may or may not have been applied, but
+    ///     no command is applied in part
     public List<List<Outcome>> apply(
             LogPosition position, CommandBatch batch, LongPredicate wantsOutcomes) {
         requireInOrder(position);
@@ -163,18 +174,19 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /// How many keys long deletions have written since this was last asked. Apply thread.
+    /// Returns the number of keys that sweeps (large deletions that are written in steps) have
+    /// removed since the previous call. Only the apply thread may call this.
     public int takeSweptKeys() {
         return applier.takeSweptKeys();
     }
 
-    /// Whether such deletions are left. Apply thread.
+    /// Returns whether any sweep is unfinished. Only the apply thread may call this.
     public boolean isSweeping() {
         return !state.sweeps().isEmpty();
     }
 
-    /// Passes over an entry that carries no command. The position becomes durable with the next batch; until then a restart
-    /// passes over the entry again.
+    /// Skips a log entry that carries no command. The position becomes durable with the next batch.
+    /// Until then, a restart skips the entry again.
     public void advance(LogPosition position) {
         requireInOrder(position);
         publish(state.at(position.term(), position.index()));
@@ -203,7 +215,7 @@ public final class StateStore implements AutoCloseable {
         old.close();
     }
 
-    /// The newest view. The caller closes it, soon.
+    /// Returns a view of the latest state. The caller must close it promptly.
     ///
     /// @throws StoreUnavailableException after [#close()]
     public ReadView view() {
@@ -216,42 +228,46 @@ public final class StateStore implements AutoCloseable {
         throw new StoreUnavailableException("the store is closed");
     }
 
-    /// The alarms of a keyspace that stand. Any thread; cheaper than a view.
+    /// Returns the active alarms of a keyspace. Any thread may call this, and it is cheaper than
+    /// taking a view.
     public List<AlarmMember> alarms(int keyspace) {
         return published.alarms(keyspace);
     }
 
-    /// The newest counters, alarms, users and roles of all keyspaces. Any thread, also when the store is closed.
+    /// Returns the latest revisions, alarms, users and roles of all keyspaces. Any thread may call
+    /// this, even after the store is closed.
     public Keyspaces keyspaces() {
         return published.keyspaces();
     }
 
-    /// How many leases there are, in all keyspaces. Any thread.
+    /// Returns the number of leases in all keyspaces. Any thread may call this.
     public int leaseCount() {
         return applier.lessor().count();
     }
 
-    /// Returns how many leases a keyspace has. Any thread.
+    /// Returns the number of leases in a keyspace. Any thread may call this.
     public int leaseCount(int keyspace) {
         return applier.lessor().count(keyspace);
     }
 
-    /// What was applied since it was opened. Any thread.
+    /// Returns the operations applied since the store was opened. Any thread may call this.
     public Operations operations() {
         return applier.operations();
     }
 
-    /// Completes once all that a compaction at `revision` freed is gone from the disk and that is durable: what a client's
-    /// `physical` compaction waits for. Call it after the compaction was applied.
+    /// Returns a future that completes once the history freed by a compaction at `revision` is
+    /// durably deleted. A client's `physical` compaction waits for this. Call it after the
+    /// compaction has been applied.
     public CompletableFuture<Void> compacted(int keyspace, long revision) {
         return compactor.finished(keyspace, revision);
     }
 
-    /// Writes a consistent, durable copy of the store into `target`, which must not exist, and returns the position that the
-    /// copy holds. Any thread, beside applying.
+    /// Writes a consistent, durable copy of the store to `target`, which must not exist, and
+    /// returns the log position of the copy. Any thread may call this while entries are being
+    /// applied.
     public LogPosition checkpoint(Path target) {
         try (ReadView _ = view()) {
-            // Closing waits for views.
+            // Holding a view keeps the store open, because closing waits for all views.
             store.checkpoint(target);
         }
         try (RocksStore copy = RocksStore.openReadOnly(target, options)) {
@@ -265,30 +281,31 @@ public final class StateStore implements AutoCloseable {
         store.flush();
     }
 
-    /// Bytes that the store takes, on disk and in memtables.
+    /// Returns the size of the store in bytes, on disk and in memtables.
     public long sizeBytes() {
         try (ReadView _ = view()) {
             return store.sizeBytes();
         }
     }
 
-    /// An estimate of the bytes that the live data takes.
+    /// Returns an estimate of the size of the live data in bytes.
     public long liveBytes() {
         try (ReadView _ = view()) {
             return store.liveBytes();
         }
     }
 
-    /// A rough number of the live keys of all keyspaces, without reading them.
+    /// Returns an estimate of the number of live keys in all keyspaces, without reading them.
     public long estimatedKeys() {
         try (ReadView _ = view()) {
             return store.estimatedKeys(Family.CURRENT);
         }
     }
 
-    /// About how many bytes a keyspace takes, see [RocksStore#rangeBytes].
+    /// Returns an estimate of the size of a keyspace in bytes. See [RocksStore#rangeBytes].
     ///
-    /// @param memory whether what is not in tables yet counts, by a rougher estimate
+    /// @param memory whether to include data that is still in memtables, for which the estimate is
+    ///     less accurate
     public long keyspaceBytes(int keyspace, boolean memory) {
         try (ReadView _ = view()) {
             return store.rangeBytes(
@@ -296,12 +313,14 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /// Has what was deleted from a keyspace leave the disk. May take long; closing cuts it short.
+    /// Reclaims the disk space of data that was deleted from a keyspace. This may take a long time.
+    /// Closing the store aborts it.
     public void reclaim(int keyspace) {
         store.reclaim(KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace));
     }
 
-    /// Flushes and closes. Waits for readers that hold a view; see [RocksStore#close()]. The apply thread must have stopped.
+    /// Flushes and closes the store. Waits for readers that hold a view; see [RocksStore#close()].
+    /// The apply thread must have stopped.
     @Override
     public void close() {
         if (closed) {

@@ -1,11 +1,12 @@
 package io.lattice.statemachine.apply;
 
-/// The state can't be read for the moment: a leader's snapshot is replacing it, or the node is stopping. Nothing is wrong; the
-/// same read works a little later, here or on another node.
+/// Signals that the state machine's store is temporarily unreadable, because a snapshot from the
+/// leader is replacing it or the node is stopping. This is not a fault. The same read succeeds a
+/// little later, on this node or another one.
 public final class StoreUnavailableException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
-    /// Says why.
+    /// Creates an exception whose message gives the reason.
     public StoreUnavailableException(String message) {
         super(message);
     }

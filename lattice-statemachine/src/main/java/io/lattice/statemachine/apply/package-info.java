@@ -1,7 +1,10 @@
-/// One committed command: checked, executed, answered. [StateStore] is the facade of the whole state machine core.
+/// Applies committed Raft commands: checks each command, executes it and builds its response.
+/// [StateStore] is the facade of the whole state machine core.
 ///
-/// Runs on the apply thread, purely: the outcome and the new state follow from the command and the state before, the same on
-/// every replica. A refusal is a value; an exception is a broken invariant or a failing disk and ends the node.
+/// Commands run on the apply thread and are deterministic. The outcome and the resulting state
+/// depend only on the command and the previous state, so they are the same on every replica. A
+/// refused command is reported as a return value. An exception means a broken invariant or a
+/// failing disk, and stops the node.
 @NullMarked
 package io.lattice.statemachine.apply;
 

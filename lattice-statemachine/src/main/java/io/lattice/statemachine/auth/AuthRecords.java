@@ -14,11 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Users and roles in the `meta` family: an entry for each, and one for whether they count.
+/// Stores and loads the users and roles of a keyspace (one tenant's data) in RocksDB's `meta`
+/// column family. There is one entry per user, one per role, and one that holds the auth revision
+/// and whether authentication is enabled.
 public final class AuthRecords {
     private AuthRecords() {}
 
-    /// Writes what has changed.
+    /// Adds the differences between two auth states to a write batch.
     public static void write(WriteBuffer buffer, int keyspace, AuthState before, AuthState after) {
         buffer.put(
                 Family.META,
@@ -60,13 +62,13 @@ public final class AuthRecords {
         }
     }
 
-    /// Gathers what is stored for one keyspace.
+    /// Rebuilds the [AuthState] of one keyspace from its stored entries.
     public static final class Loader {
         private AuthMark mark = AuthMark.newBuilder().setRevision(1).build();
         private final List<User> users = new ArrayList<>();
         private final List<Role> roles = new ArrayList<>();
 
-        /// Takes an entry, see [KeyCodec#isAuth].
+        /// Adds a stored entry whose key satisfies [KeyCodec#isAuth].
         public void accept(byte[] key, byte[] value) {
             if (KeyCodec.isAuthUser(key)) {
                 users.add(parse(() -> User.parseFrom(value)));
@@ -77,7 +79,7 @@ public final class AuthRecords {
             }
         }
 
-        /// All of it.
+        /// Returns the auth state that the added entries describe.
         public AuthState load() {
             return AuthState.of(mark.getEnabled(), mark.getRevision(), users, roles);
         }

@@ -14,30 +14,34 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// One tenant's users and roles, and whether they count. Immutable: each change makes another one, at the next auth revision.
-/// What a user may do is worked out once for each of them.
+/// One tenant's users and roles, and whether authentication is enabled. Instances are immutable.
+/// Each change returns another instance with the next auth revision, except that enabling
+/// authentication keeps the revision.
+///
+/// Each instance computes a user's effective key permissions on first use and caches them.
 public final class AuthState {
-    /// The name of the user that has to exist, and of the role that may do everything.
+    /// The name of the user that must exist to enable authentication, and of the role that has all
+    /// permissions.
     public static final String ROOT = "root";
 
-    /// Of a keyspace in which nobody has changed a user or role.
+    /// The state of a tenant whose users and roles have never been changed.
     public static final AuthState EMPTY = new AuthState(false, 1, Map.of(), Map.of());
 
     private static final Comparator<ByteString> BYTE_ORDER =
             ByteString.unsignedLexicographicalComparator();
 
-    /// Names in etcd's order.
+    /// Orders names as etcd does, by their UTF-8 bytes.
     public static final Comparator<String> NAME_ORDER =
             Comparator.comparing(ByteString::copyFromUtf8, BYTE_ORDER);
 
-    /// What one takes in memory beside its text and hash, roughly.
+    /// The approximate heap overhead of one user, in addition to its names and password hash.
     private static final int USER_BYTES = 256;
 
     private static final int ROLE_BYTES = 256;
     private static final int PERMISSION_BYTES = 128;
 
-    /// Ranges that are kept worked out: one for so many bytes of users and roles, within bounds. So
-    /// the limit on those bytes bounds this memory too.
+    /// The permission cache holds one key range per this many bytes of users and roles, within
+    /// fixed bounds. The limit on those bytes therefore also bounds the cache.
     private static final int BYTES_PER_KEPT = 16;
 
     private static final int KEPT_MIN = 10_000;
@@ -60,7 +64,7 @@ public final class AuthState {
         this.bytes = measure(users, roles);
     }
 
-    /// Users and roles as they were stored, by this store or an etcd.
+    /// Creates a state from users and roles that were stored by Lattice or by etcd.
     public static AuthState of(
             boolean enabled, long revision, Collection<User> users, Collection<Role> roles) {
         Map<String, User> usersByName = new HashMap<>();
@@ -70,34 +74,35 @@ public final class AuthState {
         return new AuthState(enabled, revision, usersByName, rolesByName);
     }
 
-    /// Whether users have to say who they are, and may do only what their roles allow.
+    /// Returns whether authentication is enabled, so that clients must identify themselves and may
+    /// do only what their roles allow.
     public boolean enabled() {
         return enabled;
     }
 
-    /// Rises with each change.
+    /// Returns the auth revision, which increases with each change except [#enable()].
     public long revision() {
         return revision;
     }
 
-    /// A user, with the hash of its password; null if it doesn't exist.
+    /// Returns a user, including its password hash, or null if the user does not exist.
     public @Nullable User user(String name) {
         return users.get(name);
     }
 
-    /// A role, null if it doesn't exist.
+    /// Returns a role, or null if it does not exist.
     public @Nullable Role role(String name) {
         return roles.get(name);
     }
 
-    /// All users in the order of their names.
+    /// Returns all users, ordered by name.
     public List<User> users() {
         return users.values().stream()
                 .sorted(Comparator.comparing(User::getName, BYTE_ORDER))
                 .toList();
     }
 
-    /// All roles in the order of their names.
+    /// Returns all roles, ordered by name.
     public List<Role> roles() {
         return roles.values().stream()
                 .sorted(Comparator.comparing(Role::getName, BYTE_ORDER))
@@ -112,7 +117,7 @@ public final class AuthState {
         return roles;
     }
 
-    /// What a user may do with keys; null if it doesn't exist.
+    /// Returns a user's effective key permissions, or null if the user does not exist.
     public @Nullable KeyAccess access(String name) {
         KeyAccess known = access.get(name);
         if (known != null) {
@@ -138,7 +143,8 @@ public final class AuthState {
         return made;
     }
 
-    /// Bytes that users and roles take in memory, roughly, and the same on every replica.
+    /// Returns the approximate heap size of the users and roles in bytes. The result is the same on
+    /// every replica.
     public long bytes() {
         return bytes;
     }
@@ -184,38 +190,38 @@ public final class AuthState {
                                 .containsAll(before.getKeyPermissionList()));
     }
 
-    /// Makes users and roles count. No new auth revision.
+    /// Returns a copy with authentication enabled. The auth revision does not change.
     public AuthState enable() {
         return new AuthState(true, revision, users, roles);
     }
 
-    /// Makes users and roles count no more.
+    /// Returns a copy with authentication disabled.
     public AuthState disable() {
         return new AuthState(false, revision + 1, users, roles);
     }
 
-    /// With a new or another user of a name.
+    /// Returns a copy with the user added. It replaces any user of the same name.
     public AuthState with(User user) {
         Map<String, User> changed = new HashMap<>(users);
         changed.put(user.getName().toStringUtf8(), user);
         return new AuthState(enabled, revision + 1, changed, roles);
     }
 
-    /// Without a user.
+    /// Returns a copy without the named user.
     public AuthState withoutUser(String name) {
         Map<String, User> changed = new HashMap<>(users);
         changed.remove(name);
         return new AuthState(enabled, revision + 1, changed, roles);
     }
 
-    /// With a new or another role of a name.
+    /// Returns a copy with the role added. It replaces any role of the same name.
     public AuthState with(Role role) {
         Map<String, Role> changed = new HashMap<>(roles);
         changed.put(role.getName().toStringUtf8(), role);
         return new AuthState(enabled, revision + 1, users, changed);
     }
 
-    /// Without a role, which is taken from all users.
+    /// Returns a copy in which the named role is deleted and revoked from all users.
     public AuthState withoutRole(String name) {
         Map<String, Role> changed = new HashMap<>(roles);
         changed.remove(name);
@@ -224,7 +230,8 @@ public final class AuthState {
         return new AuthState(enabled, revision + 1, fewer, changed);
     }
 
-    /// A user without a role; itself if it doesn't have it.
+    /// Returns the user with the role revoked, or the same object if the user does not have the
+    /// role.
     public static User withoutRole(User user, String role) {
         if (!user.getRolesList().contains(role)) {
             return user;

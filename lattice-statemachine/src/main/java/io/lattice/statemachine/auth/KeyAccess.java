@@ -5,7 +5,8 @@ import io.lattice.proto.authpb.Permission;
 import io.lattice.proto.authpb.Role;
 import java.util.List;
 
-/// What one user may do with keys, by all of its roles together. Immutable.
+/// The effective key permissions of one user: the keys that it may read and write through all of
+/// its roles combined. Instances are immutable.
 public final class KeyAccess {
     private final boolean root;
     private final KeySpans readable;
@@ -34,17 +35,17 @@ public final class KeyAccess {
         return new KeyAccess(root, readable.build(), writable.build());
     }
 
-    /// Whether the user has the role root, which may do everything.
+    /// Returns whether the user has the root role, which has all permissions.
     public boolean isRoot() {
         return root;
     }
 
-    /// Whether it may read all of a range, given as in a request.
+    /// Returns whether the user may read every key of a range, given as in an etcd request.
     public boolean mayRead(ByteString key, ByteString rangeEnd) {
         return root || readable.cover(key, rangeEnd);
     }
 
-    /// Whether it may write all of a range, given as in a request.
+    /// Returns whether the user may write every key of a range, given as in an etcd request.
     public boolean mayWrite(ByteString key, ByteString rangeEnd) {
         return root || writable.cover(key, rangeEnd);
     }

@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that several permissions open together. Those that overlap or touch are one: [a, b) and [b, c) open [a, c).
-/// Immutable.
+/// An immutable set of key ranges (spans): the union of the ranges of several permissions. Ranges
+/// that overlap or touch are merged, so `[a, b)` and `[b, c)` become `[a, c)`.
 public final class KeySpans {
     /// Spans that cover no key.
     public static final KeySpans NONE = new KeySpans(List.of());
@@ -17,20 +17,21 @@ public final class KeySpans {
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-    /// An end behind all keys. No key is empty.
+    /// The end of a span that has no upper bound. It is unambiguous because no key is empty.
     public static final ByteString NO_END = ByteString.EMPTY;
 
-    /// [begin, end).
+    /// The keys from `begin` (inclusive) to `end` (exclusive).
     private record Span(ByteString begin, ByteString end) {}
 
-    /// Disjoint, in order.
+    /// The spans, disjoint and sorted.
     private final List<Span> spans;
 
     private KeySpans(List<Span> spans) {
         this.spans = spans;
     }
 
-    /// Gathers permissions, given as in requests: without an end the key alone, with the end "\0" everything from the key on.
+    /// Collects the key ranges of permissions and merges them. As in etcd requests, an empty range
+    /// end means the key alone, and the range end "\0" means all keys from the key on.
     static final class Builder {
         private final List<Span> added = new ArrayList<>();
 
@@ -78,7 +79,8 @@ public final class KeySpans {
         return ORDER.compare(a, b);
     }
 
-    /// Whether all keys of a request's range are open. Of a range that ends before it begins the key has to be, as in etcd.
+    /// Returns whether the spans cover all keys of a request's range. If the range ends before it
+    /// begins, only its start key must be covered, as in etcd.
     boolean cover(ByteString key, ByteString rangeEnd) {
         Span range = span(key, rangeEnd);
         Span asked = isEmpty(range) ? span(key, ByteString.EMPTY) : range;

@@ -1,14 +1,16 @@
 package io.lattice.statemachine.auth;
 
-/// In whose name a request is made.
+/// The user on whose behalf a request is made.
 ///
-/// @param name of the user, who may not exist. Empty for a certificate without a common name
-/// @param revision the auth revision at which that was made out; 0 if nobody said who asks
+/// @param name the name of the user, who may not exist; empty for a client certificate without a
+///     common name
+/// @param revision the auth revision at which the user was identified, or 0 if the request carries
+///     no credentials
 public record Requester(String name, long revision) {
-    /// A request that doesn't say who asks.
+    /// The requester of a request that carries no credentials.
     public static final Requester NOBODY = new Requester("", 0);
 
-    /// Whether the request says who asks.
+    /// Returns whether the request identifies a user.
     public boolean isKnown() {
         return revision != 0;
     }

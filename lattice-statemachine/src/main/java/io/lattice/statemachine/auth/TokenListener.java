@@ -1,9 +1,12 @@
 package io.lattice.statemachine.auth;
 
-/// Hears which tokens the log gives and takes back. They aren't part of the state: each node keeps them in memory. Called on the
-/// apply thread, before who asked for it is answered.
+/// Receives callbacks when applied log entries issue or revoke auth tokens. Tokens are not part of
+/// the stored state; each node keeps them in memory. A token belongs to one keyspace (one tenant).
+///
+/// The callbacks run on the apply thread, before the client that sent the command gets its
+/// response.
 public interface TokenListener {
-    /// For stores whose tokens nobody wants.
+    /// A listener that ignores all callbacks, for stores whose tokens are not needed.
     TokenListener NONE =
             new TokenListener() {
                 @Override
@@ -19,15 +22,16 @@ public interface TokenListener {
                 public void lost() {}
             };
 
-    /// A user has a new token.
+    /// Reports that a token was issued to a user.
     void given(int keyspace, String user, String token);
 
-    /// All tokens of a user are void.
+    /// Reports that all tokens of a user were revoked.
     void taken(int keyspace, String user);
 
-    /// All tokens of a keyspace are void.
+    /// Reports that all tokens of a keyspace were revoked.
     void takenAll(int keyspace);
 
-    /// The state was replaced by a later one: which tokens were given and taken back in between isn't known.
+    /// Reports that the state was loaded or replaced by a later one. Which tokens were issued or
+    /// revoked in between is unknown.
     void lost();
 }

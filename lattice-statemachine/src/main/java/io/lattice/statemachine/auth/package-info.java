@@ -1,5 +1,6 @@
-/// A tenant's users and roles as they stand at one applied position, and which keys they open to whom. Immutable values for any
-/// thread; what a request needs of them is in `txn`, and what changes them in `apply`.
+/// A tenant's users and roles as of one applied log entry, and the key permissions that follow from
+/// them. The values are immutable, and any thread may use them. The package `txn` checks requests
+/// against them, and the package `apply` changes them.
 @NullMarked
 package io.lattice.statemachine.auth;
 

@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Who the members of a cluster without a control plane are, by its own agreement. As long as nobody has changed them there are none
-/// here, and they are those in the nodes' configurations.
+/// The replicated member list of a cluster that runs without a control plane. The list is empty
+/// until the first membership change. Until then, the nodes' configurations define the members.
 ///
-/// @param all by their ids
+/// @param all the members, sorted by id
 public record AgreedMembers(List<ClusterMember> all) {
-    /// Nothing is agreed.
+    /// The empty list of a cluster whose membership has never changed.
     public static final AgreedMembers NONE = new AgreedMembers(List.of());
 
     private static final String SCHEME_END = "://";
@@ -24,40 +24,43 @@ public record AgreedMembers(List<ClusterMember> all) {
                         .toList();
     }
 
-    /// Whether the configurations still say who the members are.
+    /// Returns whether the list is empty, so that the nodes' configurations still define the
+    /// members.
     public boolean isEmpty() {
         return all.isEmpty();
     }
 
-    /// The stored form.
+    /// Returns the list as the protobuf message that is stored.
     public ClusterMembers encode() {
         return ClusterMembers.newBuilder().addAllMembers(all).build();
     }
 
-    /// The member with an id.
+    /// Returns the member with the given id, if there is one.
     public Optional<ClusterMember> find(long id) {
         return all.stream().filter(member -> member.getId() == id).findFirst();
     }
 
-    /// The member that a node is.
+    /// Returns the member that the given node runs as, if there is one.
     public Optional<ClusterMember> ofNode(String nodeId) {
         return all.stream().filter(member -> member.getNodeId().equals(nodeId)).findFirst();
     }
 
-    /// The members that no node has become yet.
+    /// Returns the vacant members: those that were added, but that no node has started as yet.
     public List<ClusterMember> vacant() {
         return all.stream().filter(member -> member.getNodeId().isEmpty()).toList();
     }
 
-    /// The member that a node is, or else the one that waits for it.
+    /// Returns the member that a node runs as, or else the vacant member that the node may start
+    /// as.
     ///
     /// @param raftId the node's Raft identity
-    /// @param address of its Raft port, "host:port"
+    /// @param address the address of the node's Raft port, as "host:port"
     public Optional<ClusterMember> placeOf(String nodeId, String raftId, String address) {
         return ofNode(nodeId).or(() -> vacantFor(raftId, address));
     }
 
-    /// The member that waits for a node at one of its peer URLs, and not for one that was removed.
+    /// Returns the vacant member that has the address among its peer URLs. A member does not match
+    /// if it lists `raftId` as the identity of a removed node.
     public Optional<ClusterMember> vacantFor(String raftId, String address) {
         return vacant().stream()
                 .filter(member -> !member.getFormerList().contains(raftId))
@@ -65,27 +68,27 @@ public record AgreedMembers(List<ClusterMember> all) {
                 .findFirst();
     }
 
-    /// Where a member's Raft port is, "host:port".
+    /// Returns the address of a member's Raft port, as "host:port".
     public static String addressOf(ClusterMember member) {
         return member.getRaftAddress().isEmpty()
                 ? addressesOf(member).getFirst()
                 : member.getRaftAddress();
     }
 
-    /// Where a member's Raft port may be, by its peer URLs.
+    /// Returns the possible addresses of a member's Raft port: its peer URLs without their scheme.
     public static List<String> addressesOf(ClusterMember member) {
         return member.getPeerUrlsList().stream()
                 .map(url -> url.substring(url.indexOf(SCHEME_END) + SCHEME_END.length()))
                 .toList();
     }
 
-    /// With a member more, or in the place of the one with its id.
+    /// Returns a copy with the member added. It replaces any member that has the same id.
     public AgreedMembers with(ClusterMember member) {
         return new AgreedMembers(
                 Stream.concat(without(member.getId()).all.stream(), Stream.of(member)).toList());
     }
 
-    /// Without the member with an id.
+    /// Returns a copy without the member that has the given id.
     public AgreedMembers without(long id) {
         return new AgreedMembers(all.stream().filter(member -> member.getId() != id).toList());
     }

@@ -1,12 +1,17 @@
 package io.lattice.statemachine.keyspace;
 
-/// What this version of Lattice understands. While a cluster is upgraded node by node, members of two versions work together. So a
-/// version that adds a command, a form of what is stored, or a message between nodes that older ones can't do without, has a higher
-/// level, and uses the addition only once the cluster has agreed on that level: when all members have it.
+/// The feature level of this Lattice version: a number that says which commands and formats it
+/// supports.
+///
+/// During a rolling upgrade, members of two versions work together. A version therefore raises the
+/// level when it adds a command, a storage format or a message between nodes that older versions
+/// cannot ignore. It uses the addition only after the cluster has agreed on that level, which
+/// requires all members to support it.
 public final class FeatureLevel {
     private FeatureLevel() {}
 
-    /// The level of this version. A method, since a constant would be copied into its callers, and tests replace this class.
+    /// Returns the feature level of this version. This is a method because tests replace this
+    /// class, and the compiler would inline a constant into its callers.
     public static int own() {
         return 0;
     }

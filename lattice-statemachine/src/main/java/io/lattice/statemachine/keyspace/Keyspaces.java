@@ -3,10 +3,11 @@ package io.lattice.statemachine.keyspace;
 import io.lattice.statemachine.auth.AuthState;
 import java.util.Arrays;
 
-/// All keyspaces at one applied position. Immutable; a sorted array, since a new one is made for every log entry and looked
-/// up for every read.
+/// An immutable map from keyspace id to [Keyspace] (one tenant's revisions, alarms, users and
+/// roles), as of one applied log entry. It is a sorted array, because it is copied for every log
+/// entry and searched for every read.
 public final class Keyspaces {
-    /// Before anything was written.
+    /// The state before anything has been written.
     public static final Keyspaces NONE = new Keyspaces(new Keyspace[0]);
 
     private final Keyspace[] sortedById;
@@ -15,13 +16,13 @@ public final class Keyspaces {
         this.sortedById = sortedById;
     }
 
-    /// The keyspace; an empty one if nothing was ever written to it.
+    /// Returns the keyspace with the given id, or an empty one if it has never been written to.
     public Keyspace get(int id) {
         int at = find(id);
         return at >= 0 ? sortedById[at] : Keyspace.empty(id);
     }
 
-    /// With another state of one keyspace.
+    /// Returns a copy in which the given keyspace is added or replaced.
     public Keyspaces with(Keyspace keyspace) {
         int at = find(keyspace.id());
         if (at >= 0) {
@@ -36,12 +37,12 @@ public final class Keyspaces {
         return new Keyspaces(copy);
     }
 
-    /// Those to which something was written, in the order of their ids.
+    /// Returns the keyspaces that have been written to, ordered by id.
     public Iterable<Keyspace> all() {
         return Arrays.asList(sortedById);
     }
 
-    /// Whether users and roles were ever made in one of them.
+    /// Returns whether a user or role was ever created in any keyspace.
     public boolean haveUsers() {
         for (Keyspace keyspace : sortedById) {
             if (keyspace.auth() != AuthState.EMPTY) {

@@ -3,25 +3,26 @@ package io.lattice.statemachine.keyspace;
 import static io.lattice.statemachine.storage.KeyCodec.getLong;
 import static io.lattice.statemachine.storage.KeyCodec.putLong;
 
-/// The replicated time by which leases expire, as the last tick left it. It stands still while there are no ticks.
+/// The replicated clock by which leases expire. Only ticks advance it: commands that the leader
+/// proposes to report elapsed time. Without ticks the clock stands still.
 ///
-/// @param nowMs milliseconds, from 0 on; never goes back
-/// @param ticks how many ticks have counted, which is the last one's number
-/// @param allowanceMs what a lease that is granted or renewed now gets on top of its TTL: up to as long ago as that it may be
-///     that `nowMs` was measured. 0 before the first tick
+/// @param nowMs the time of the last tick in milliseconds; it starts at 0 and never decreases
+/// @param ticks the number of accepted ticks, which is also the number of the last one
+/// @param allowanceMs the time added to the TTL of a lease that is granted or renewed, because
+///     `nowMs` may be out of date by up to this much; 0 before the first tick
 public record LeaseClock(long nowMs, long ticks, long allowanceMs) {
-    /// Before the first tick.
+    /// The clock before the first tick.
     public static final LeaseClock START = new LeaseClock(0, 0, 0);
 
-    /// Length of the stored form.
+    /// The length of the encoded clock in bytes.
     public static final int BYTES = 3 * Long.BYTES;
 
-    /// The deadline of a lease that begins to live now.
+    /// Returns the deadline of a lease that is granted or renewed at this clock's time.
     public long deadlineMs(long ttlMs) {
         return nowMs + allowanceMs + ttlMs;
     }
 
-    /// The stored form.
+    /// Encodes the clock for storage.
     public byte[] encode() {
         byte[] bytes = new byte[BYTES];
         putLong(bytes, 0, nowMs);
@@ -30,7 +31,7 @@ public record LeaseClock(long nowMs, long ticks, long allowanceMs) {
         return bytes;
     }
 
-    /// Reads the stored form.
+    /// Decodes a clock that [#encode()] produced.
     public static LeaseClock decode(byte[] bytes) {
         return new LeaseClock(
                 getLong(bytes, 0), getLong(bytes, Long.BYTES), getLong(bytes, 2 * Long.BYTES));

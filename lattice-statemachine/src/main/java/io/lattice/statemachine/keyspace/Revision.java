@@ -1,10 +1,10 @@
 package io.lattice.statemachine.keyspace;
 
-/// When a change happened: the keyspace's main revision, which all changes of one transaction share, and the place of the
-/// change within it.
+/// The position of one change in the MVCC history of a keyspace (one tenant's keys). As in etcd,
+/// all changes of a transaction share the main revision, and the sub-revision orders them.
 ///
-/// @param main from 2 on; 1 is the empty keyspace
-/// @param sub from 0 on
+/// @param main the main revision; the first change has 2, because an empty keyspace is at 1
+/// @param sub the index of the change within its transaction, starting at 0
 public record Revision(long main, int sub) implements Comparable<Revision> {
     /// The revision of an empty keyspace.
     public static final long EMPTY = 1;

@@ -1,7 +1,8 @@
-/// Where the replicated state stands: revisions, the counters of each keyspace, and the time by which leases expire.
+/// Value types that describe the replicated state: revisions, the counters of each keyspace (one
+/// tenant's isolated set of keys), the member list, and the clock by which leases expire.
 ///
-/// Immutable values, the same on every replica at the same position of the log. Any thread may use them; nothing here reads or
-/// writes the store.
+/// The values are immutable, and identical on every replica at the same log position. Any thread
+/// may use them. Nothing in this package reads or writes the store.
 @NullMarked
 package io.lattice.statemachine.keyspace;
 
