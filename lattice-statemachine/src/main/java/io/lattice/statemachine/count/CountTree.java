@@ -4,17 +4,21 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// How many keys there are in each of many blocks of neighbouring keys. A block reaches from its first possible key to that of
-/// the next block; the first block begins at the empty key, so each key has one.
+/// An immutable search tree of key counts, used to count the keys of a range without scanning all
+/// of them. It divides the keys into blocks of adjacent keys and holds the number of keys in each
+/// block. A block extends from its start key to the start key of the next block. The first block
+/// starts at the empty key, so every key belongs to a block.
 ///
-/// Immutable. A change gives another tree, which shares with this one all but the way to the changed block: so every log entry
-/// can have its own. It is a search tree balanced by weight, each node being a block with all before and behind it: no subtree
-/// has over three times as many blocks as its neighbour.
+/// A change returns another tree that shares all nodes with this one except the path to the changed
+/// block. Every log entry can therefore have its own tree. Each node is one block, with subtrees
+/// for the blocks before and after it. The tree is weight-balanced: no subtree has more than three
+/// times as many blocks as its sibling.
 public final class CountTree {
-    /// How many keys a block has right after it was counted.
+    /// The target number of keys in a block right after it has been counted and split.
     public static final int BLOCK_KEYS = 128;
 
-    /// Blocks with as many keys or fewer are merged with their neighbour, if there is room.
+    /// A block with at most this many keys is merged into its predecessor if the result is small
+    /// enough.
     private static final int SPARSE_KEYS = BLOCK_KEYS / 4;
 
     /// Limit on the key at which a block begins, because that key stays on the heap.
@@ -26,7 +30,8 @@ public final class CountTree {
     private final byte[] from;
     private final int own;
 
-    /// Keys that do not make the block crowded. It is above zero for a block that could not be divided.
+    /// The number of keys to disregard when deciding whether to split this block. It is above zero
+    /// for a block that could not be split.
     private final int slack;
 
     private final @Nullable CountTree left;
@@ -52,7 +57,7 @@ public final class CountTree {
         this.keys = own + keysOf(left) + keysOf(right);
     }
 
-    /// One block for all keys.
+    /// Returns a tree with a single block that holds all keys.
     static CountTree ofOneBlock(int keys) {
         return new CountTree(new byte[0], keys, 0, null, null);
     }
@@ -65,7 +70,7 @@ public final class CountTree {
         return tree == null ? 0 : tree.keys;
     }
 
-    /// A block and its place.
+    /// One block of adjacent keys: its bounds, its key count, and the number of keys before it.
     public static final class Block {
         private final byte[] from;
         private final byte @Nullable [] to;
@@ -79,17 +84,18 @@ public final class CountTree {
             this.before = before;
         }
 
-        /// Its first possible key. Not to be modified.
+        /// Returns the inclusive start key of the block. The caller must not modify the array.
         public byte[] from() {
             return from;
         }
 
-        /// Where the next block begins, null for the last one. Not to be modified.
+        /// Returns the start key of the next block, or null for the last block. The caller must not
+        /// modify the array.
         public byte @Nullable [] to() {
             return to;
         }
 
-        /// How many keys there are in it.
+        /// Returns the number of keys in the block.
         public int keys() {
             return keys;
         }
@@ -104,16 +110,18 @@ public final class CountTree {
         }
     }
 
-    /// Counts keys one by one.
+    /// Counts keys by scanning them, for the blocks that a range covers only in part.
     @FunctionalInterface
     public interface Scan {
-        /// The number of keys from `lower` to below `upper`.
+        /// Returns the number of keys from `lower` (inclusive) to `upper` (exclusive).
         long count(byte[] lower, byte[] upper);
     }
 
-    /// The number of keys from `lower` to below `upper`, which is behind it.
+    /// Returns the number of keys from `lower` (inclusive) to `upper` (exclusive). `upper` must be
+    /// greater than `lower`.
     ///
-    /// @param scan counts what the range has of its first and of its last block, if it doesn't have all
+    /// @param scan counts the range's keys in its first and last block, if it covers them only in
+    ///     part
     public long count(byte[] lower, byte[] upper, Scan scan) {
         Block first = block(lower);
         if (first.to == null || Arrays.compareUnsigned(upper, first.to) < 0) {
@@ -127,7 +135,7 @@ public final class CountTree {
         return Arrays.equals(last.from, upper) ? count : count + scan.count(last.from, upper);
     }
 
-    /// The block of a key.
+    /// Returns the block that contains a key.
     public Block block(byte[] key) {
         CountTree found = null;
         byte[] to = null;
@@ -151,7 +159,7 @@ public final class CountTree {
         return new Block(found.from, to, found.own, beforeFound);
     }
 
-    /// One of the blocks that have the most keys.
+    /// Returns a block with the most keys, not counting slack.
     Block fullest() {
         CountTree at = this;
         while (at.own - at.slack != mostInBlock) {
@@ -168,17 +176,17 @@ public final class CountTree {
         return block(at.from);
     }
 
-    /// How many keys there are in the fullest block, beyond its slack.
+    /// Returns the number of keys in the fullest block, minus its slack.
     int mostInBlock() {
         return mostInBlock;
     }
 
-    /// The number of blocks.
+    /// Returns the number of blocks.
     int blocks() {
         return blocks;
     }
 
-    /// With so many keys more in the block of a key.
+    /// Returns a tree in which the count of the block that contains `key` is changed by `more`.
     public CountTree plus(byte[] key, int more) {
         CountTree changed = plus(this, key, more);
         if (changed == null) {
@@ -187,7 +195,7 @@ public final class CountTree {
         return changed;
     }
 
-    /// Null if all blocks of the tree are behind the key.
+    /// Returns the changed subtree, or null if all of its blocks start after the key.
     private static @Nullable CountTree plus(@Nullable CountTree tree, byte[] key, int more) {
         if (tree == null) {
             return null;
@@ -202,7 +210,8 @@ public final class CountTree {
                 : new CountTree(tree.from, tree.own + more, tree.slack, tree.left, tree.right);
     }
 
-    /// Without a key. A block that is left with few is merged with the one before it.
+    /// Returns a tree with one key removed. A block that is left with few keys is merged into its
+    /// predecessor.
     CountTree without(byte[] key) {
         CountTree less = plus(key, -1);
         Block block = less.block(key);
@@ -228,24 +237,27 @@ public final class CountTree {
         return Arrays.compareUnsigned(previous, start) < 0 ? start : null;
     }
 
-    /// Where a block is to begin.
+    /// A split point: the key at which a block is to start, and the key count of the preceding
+    /// block.
     public static final class Start {
         private final byte[] key;
         private final int keysBefore;
 
-        /// @param keysBefore how many the block before it has
+        /// Creates a split point.
+        ///
+        /// @param keysBefore the number of keys in the block that ends at `key`
         public Start(byte[] key, int keysBefore) {
             this.key = key;
             this.keysBefore = keysBefore;
         }
     }
 
-    /// With a block divided into several.
+    /// Returns a tree in which one block is split into several.
     ///
-    /// @param from where the block begins, or where one is to begin
-    /// @param starts where the others are to begin
-    /// @param total how many keys there are in the block
-    /// @param whole whether the keys after the last start were examined too
+    /// @param from the start key of the first resulting block, which may or may not exist yet
+    /// @param starts the split points at which the other blocks start
+    /// @param total the number of keys in all resulting blocks together
+    /// @param whole whether the keys after the last split point were scanned too
     public CountTree divide(byte[] from, List<Start> starts, int total, boolean whole) {
         CountTree divided = this;
         byte[] at = from;
@@ -258,7 +270,8 @@ public final class CountTree {
         return put(divided, at, left, whole ? slackOf(left) : 0);
     }
 
-    /// A block without a boundary among its keys is counted again only when it has doubled.
+    /// Returns the slack of a block. A block without a usable split point is counted again only
+    /// after it has doubled.
     private static int slackOf(int keys) {
         return keys > BLOCK_KEYS ? (int) Math.min(2L * keys, Integer.MAX_VALUE) : 0;
     }
@@ -297,12 +310,13 @@ public final class CountTree {
         return next.balancedWith(tree.left, remove(tree.right, next.from));
     }
 
-    /// This block between others.
+    /// Returns a node for this block with the given subtrees.
     private CountTree with(@Nullable CountTree before, @Nullable CountTree behind) {
         return new CountTree(from, own, slack, before, behind);
     }
 
-    /// The same where one side may have gained or lost a block.
+    /// Returns a rebalanced node for this block with the given subtrees, one of which may have
+    /// gained or lost a block.
     private CountTree balancedWith(@Nullable CountTree before, @Nullable CountTree behind) {
         int blocksBefore = blocksOf(before);
         int blocksBehind = blocksOf(behind);

@@ -2,7 +2,8 @@ package io.lattice.statemachine.count;
 
 import org.jspecify.annotations.Nullable;
 
-/// The counts that hold from one log entry to the next that creates or deletes keys. Any thread.
+/// The key counts of the store as of one applied log entry. They remain valid until the next entry
+/// that creates or deletes keys. Any thread may read them.
 public final class EntryCounts {
     private final PastCounts past;
     private volatile @Nullable CountTree tree;
@@ -12,17 +13,19 @@ public final class EntryCounts {
         this.past = past;
     }
 
-    /// The counts of all live records in the store; null while the keys are still being counted, soon after a start.
+    /// Returns the counts of all live records in the store, or null while the initial count after
+    /// startup is still running.
     public @Nullable CountTree tree() {
         return tree;
     }
 
-    /// The same keys, divided into other blocks, or counted at last.
+    /// Replaces the tree with one for the same keys, after blocks were split or the initial count
+    /// has finished.
     void replace(CountTree better) {
         tree = better;
     }
 
-    /// Counts at older revisions.
+    /// Returns the cache of counts at older revisions.
     public PastCounts past() {
         return past;
     }

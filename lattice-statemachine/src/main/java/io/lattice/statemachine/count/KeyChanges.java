@@ -3,7 +3,8 @@ package io.lattice.statemachine.count;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Which keys came and went: those of an entry, or those of several entries one after the other.
+/// Collects the keys that one log entry, or several consecutive entries, created and deleted, so
+/// that the changes can be applied to a [CountTree].
 final class KeyChanges {
     private final List<byte[]> created = new ArrayList<>();
     private final List<byte[]> deleted = new ArrayList<>();
@@ -29,13 +30,14 @@ final class KeyChanges {
         deleted.clear();
     }
 
-    /// Adds those of later changes that are in a block.
+    /// Adds those of the later changes whose keys lie in the given block.
     void add(KeyChanges later, CountTree.Block block) {
         later.created.stream().filter(block::contains).forEach(created::add);
         later.deleted.stream().filter(block::contains).forEach(deleted::add);
     }
 
-    /// The counts after the changes. What was created comes first, so that no block has fewer keys than none in between.
+    /// Returns the counts after these changes. Creations are applied first, so that no block's
+    /// count is negative in between.
     CountTree applyTo(CountTree before) {
         CountTree after = before;
         for (byte[] key : created) {

@@ -14,39 +14,48 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Counts the live records of a store by blocks, and keeps the counts right from entry to entry.
+/// Maintains the number of live keys in a store, per block of adjacent keys, as log entries are
+/// applied. The counts let a range be counted without scanning all of its keys.
 ///
-/// At the start all keys are one block that nobody has counted. A thread of its own counts it from the lowest key on, in
-/// pieces; a block that has got crowded is counted again in the same way, to divide it. The apply thread never reads for this:
-/// it adds what each entry creates and deletes to the blocks' counts.
+/// At startup all keys form one uncounted block. A background thread counts that block piece by
+/// piece, starting at the lowest key, and splits it. A block that grows too large is counted and
+/// split in the same way. The apply thread never reads the store to maintain the counts. It only
+/// adjusts them by the keys that each entry creates and deletes.
 ///
-/// A piece is counted in a snapshot, while entries go on. What they change in the block until the piece is done is noted and
-/// added then. This is exact because a write to the store and its effect here are one step under the lock, and taking the
-/// snapshot is another.
+/// Each piece is counted in a RocksDB snapshot while entries continue to be applied. Their changes
+/// to the block are recorded, and are added when the piece is finished. The result is exact because
+/// one lock covers both steps: writing to the store together with updating the counts, and taking
+/// the snapshot.
 public final class KeyCounts implements AutoCloseable {
-    /// Blocks with more keys are divided. Four times as many as they begin with, so that about every key is looked at once.
+    /// A block with more keys than this is split. The limit is four times a block's initial size,
+    /// so that each key is scanned about once.
     static final int CROWDED_KEYS = 4 * CountTree.BLOCK_KEYS;
 
-    /// More than a block ever gets while another is being divided.
+    /// The placeholder count of the uncounted block. It is more than any block can gain while
+    /// another one is being split.
     private static final int UNCOUNTED = 1 << 30;
 
-    /// A block begins with no more bytes of records, unless it has one key: who counts a part of it reads them.
+    /// The limit on the record bytes of a block when it is created, unless it has a single key.
+    /// Counting part of a block has to read these bytes.
     private static final int BLOCK_BYTES = 4 << 20;
 
-    /// Smaller records don't make a block heavy before it is crowded.
+    /// Records below this size are not tracked by size: their block reaches the key limit before it
+    /// holds too many bytes.
     private static final int LARGE_BYTES = 16 << 10;
 
     private static final int HEAVY_BLOCKS_MAX = 100_000;
 
     private static final int PIECE_KEYS = 64 * CountTree.BLOCK_KEYS;
 
-    /// A piece ends early once so many keys have come and gone: that bounds what is noted.
+    /// A piece ends early once this many keys were created or deleted in its block. That bounds the
+    /// memory for recorded changes.
     private static final int NOTED_MAX = 10_000;
 
     private static final long IDLE_MS = 10_000;
     private static final byte[] BEHIND_ALL = KeyCodec.keyspaceStart(-1);
 
-    /// A block that is being counted, in a snapshot.
+    /// One counting pass over a block: the snapshot that it reads, and the changes to the block
+    /// since.
     private static final class Piece {
         private final CountTree.Block block;
         private final StoreSnapshot snapshot;
@@ -61,57 +70,59 @@ public final class KeyCounts implements AutoCloseable {
     private final RocksStore store;
     private final PastCounts past = new PastCounts();
 
-    /// What the entry being applied does; the apply thread's.
+    /// The keys that the current log entry creates and deletes. Only the apply thread uses this.
     private final KeyChanges changes = new KeyChanges();
 
-    /// Its large records; the apply thread's.
+    /// The large records that the current log entry creates. Only the apply thread uses this.
     private final Map<byte[], Integer> large = new TreeMap<>(Arrays::compareUnsigned);
 
     private volatile EntryCounts newest = new EntryCounts(null, past);
     private volatile @Nullable Throwable failure;
 
-    // All below is guarded by the lock.
+    // The lock guards all fields below.
     private final Object lock = new Object();
     private CountTree tree = CountTree.ofOneBlock(UNCOUNTED);
     private boolean complete;
     private @Nullable Piece piece;
 
-    /// Bytes of large records that blocks have got, by the blocks' beginnings.
+    /// The bytes of large records added to each block, by the block's start key.
     private final TreeMap<byte[], Long> heavy = new TreeMap<>(Arrays::compareUnsigned);
 
-    /// Keys by which blocks have got too many. These may be divided before it is their turn.
+    /// The keys that pushed their blocks over the byte limit. Such a block may already have been
+    /// split by the time its key is processed.
     private final ArrayDeque<byte[]> tooHeavy = new ArrayDeque<>();
 
     private @Nullable Thread counter;
     private volatile boolean closing;
 
-    /// Knows nothing about the store's keys until [#start()].
+    /// Creates the counts for a store. No keys are counted until [#start()].
     public KeyCounts(RocksStore store) {
         this.store = store;
     }
 
-    /// Begins to count. From here on the store must not be closed before [#close()].
+    /// Starts counting in the background. From then on, call [#close()] before closing the store.
     public void start() {
         synchronized (lock) {
             wakeCounter();
         }
     }
 
-    /// The entry being applied creates a live record. Apply thread.
+    /// Records that the current log entry creates a key. Only the apply thread may call this.
     public void created(byte[] key, int recordBytes) {
         changes.created(key);
-        // A block of long keys may have no boundary, and would be counted again and again.
+        // A block of long keys may have no split point, and would be counted over and over.
         if (recordBytes >= LARGE_BYTES && key.length <= CountTree.BOUNDARY_BYTES_MAX) {
             large.put(key, recordBytes);
         }
     }
 
-    /// The entry being applied deletes a live record. Apply thread.
+    /// Records that the current log entry deletes a key. Only the apply thread may call this.
     public void deleted(byte[] key) {
         changes.deleted(key);
     }
 
-    /// Writes an entry's batch to the store, with all that was said of the entry. Apply thread.
+    /// Writes a log entry's batch to the store and applies the recorded creations and deletions to
+    /// the counts. Only the apply thread may call this.
     public void write(WriteBuffer buffer) {
         synchronized (lock) {
             store.write(buffer);
@@ -143,17 +154,19 @@ public final class KeyCounts implements AutoCloseable {
         }
     }
 
-    /// The counts that belong to what is in the store now. Apply thread; any thread may keep them.
+    /// Returns the counts that match the current contents of the store. Only the apply thread may
+    /// call this, but any thread may use the result.
     public EntryCounts newest() {
         return newest;
     }
 
-    /// What ended the counting thread, if something did: a store that can't be read by one thread can't be trusted by others.
+    /// Returns the exception that ended the counting thread, or null. If that thread cannot read
+    /// the store, other threads cannot trust it either.
     public @Nullable Throwable failure() {
         return failure;
     }
 
-    /// Stops counting, before the store is closed.
+    /// Stops the counting thread and waits for it. Call this before closing the store.
     @Override
     public void close() {
         Thread running;
@@ -167,7 +180,7 @@ public final class KeyCounts implements AutoCloseable {
             try {
                 running.join();
             } catch (InterruptedException e) {
-                // The database must not be closed under the thread.
+                // Keep waiting: the database must not be closed while the thread uses it.
                 interrupted = true;
             }
         }
@@ -201,7 +214,8 @@ public final class KeyCounts implements AutoCloseable {
         }
     }
 
-    /// The block to be counted next; null when there has been none for a while, or when closing: then the thread ends.
+    /// Waits for the next block to count. Returns null, which ends the thread, after an idle
+    /// timeout or when closing.
     private @Nullable Piece awaitPiece() {
         synchronized (lock) {
             boolean waited = false;
@@ -267,14 +281,18 @@ public final class KeyCounts implements AutoCloseable {
         }
     }
 
-    /// @param keys how many were counted
-    /// @param whole whether these are all of the block; otherwise they end before the last start
+    /// Splits a counted block and applies the changes that were recorded while it was counted.
+    ///
+    /// @param keys the number of keys that were counted
+    /// @param whole whether the whole block was counted; otherwise the count ends at the last split
+    ///     point
     private void divide(Piece counted, List<CountTree.Start> starts, int keys, boolean whole) {
         CountTree.Block block = counted.block;
         synchronized (lock) {
             piece = null;
             if (!tree.block(block.from()).hasBoundsOf(block)) {
-                // A neighbour was merged into it: it is counted again if it is still crowded.
+                // The block was merged with a neighbour. It is counted again if it is still too
+                // large.
                 return;
             }
             boolean known = complete;

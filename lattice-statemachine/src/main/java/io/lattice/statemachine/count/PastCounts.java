@@ -5,13 +5,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The counts of keyspaces at older revisions that were asked for lately: whoever reads a long list page by page asks for each
-/// page at the revision of the first. Bounded: what was not asked for the longest goes first. Any thread.
+/// A cache of key counts at recently requested older revisions, per keyspace (one tenant's keys).
+/// It serves paginated lists, where a client requests every page at the revision of the first page.
+///
+/// The cache is bounded and evicts the least recently used entry first. It is thread-safe.
 public final class PastCounts {
-    /// About 40 bytes each, if no two trees have one in common.
+    /// The limit on blocks in all cached trees. A block takes about 40 bytes if no trees share it.
     private static final int BLOCKS_MAX = 1 << 20;
 
-    /// What a tree counts as at least; so there are at most 1,024.
+    /// The minimum weight of one tree in blocks, which limits the cache to 1,024 trees.
     private static final int BLOCKS_MIN = 1 << 10;
 
     private record At(int keyspace, long revision) {}
@@ -19,12 +21,13 @@ public final class PastCounts {
     private final Map<At, CountTree> kept = new LinkedHashMap<>(16, 0.75f, true);
     private long blocks;
 
-    /// The counts at a revision, null if they are not kept. They are good for keys of that keyspace only.
+    /// Returns the counts at a revision, or null if they are not cached. They are valid only for
+    /// keys of the given keyspace.
     public synchronized @Nullable CountTree find(int keyspace, long revision) {
         return kept.get(new At(keyspace, revision));
     }
 
-    /// Keeps the counts at a revision.
+    /// Caches the counts at a revision.
     public synchronized void keep(int keyspace, long revision, CountTree tree) {
         CountTree before = kept.put(new At(keyspace, revision), tree);
         blocks += weight(tree) - (before == null ? 0 : weight(before));
@@ -35,7 +38,7 @@ public final class PastCounts {
         }
     }
 
-    /// Drops what nobody may read any more.
+    /// Evicts the counts of revisions that a compaction at `revision` has made unreadable.
     public synchronized void compacted(int keyspace, long revision) {
         Iterator<Map.Entry<At, CountTree>> all = kept.entrySet().iterator();
         while (all.hasNext()) {

@@ -1,7 +1,9 @@
-/// How many keys there are in a range, without looking at each: counts of blocks of neighbouring keys, in memory.
+/// Counts the keys of a range without scanning each one, using in-memory counts per block of
+/// adjacent keys.
 ///
-/// [KeyCounts] is kept up to date by the apply thread, has a thread of its own that counts blocks, and hands out immutable
-/// [CountTree]s that any thread may read. Nothing here is stored, and no answer depends on how keys are divided into blocks.
+/// The apply thread keeps [KeyCounts] up to date. That class has a background thread that counts
+/// blocks, and it publishes immutable [CountTree]s that any thread may read. Nothing here is
+/// persisted, and no result depends on how the keys are divided into blocks.
 @NullMarked
 package io.lattice.statemachine.count;
 

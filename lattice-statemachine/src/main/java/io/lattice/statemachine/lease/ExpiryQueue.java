@@ -4,13 +4,17 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the leases whose time is up, earliest deadline first and then by id: the same order on every replica.
+/// A priority queue that finds expired leases. It orders them by deadline and then by id, so the
+/// order is the same on every replica.
 ///
-/// A renewal, the most frequent thing to happen to a lease, doesn't touch the queue. It keeps a lease by the deadline that it
-/// had when it was queued, and queues it anew when that comes and the lease has been renewed since. A revoked lease stays until
-/// it comes up or too many of them have gathered. Apply thread only.
+/// Renewals are the most frequent lease operation, so they do not touch the queue. A lease stays
+/// queued under the deadline that it had when it was added. When that deadline passes and the lease
+/// has been renewed in the meantime, it is queued again. A revoked lease stays until it reaches the
+/// head of the queue or too many revoked leases have accumulated.
+///
+/// Only the apply thread uses this class.
 final class ExpiryQueue {
-    /// So many revoked leases may stay, however few others there are.
+    /// This many revoked leases may stay in the queue, no matter how few live ones it holds.
     private static final int REVOKED_MAX = 1_024;
 
     private final PriorityQueue<Lease> leases =
@@ -24,7 +28,7 @@ final class ExpiryQueue {
         leases.add(lease);
     }
 
-    /// The first lease whose deadline isn't after `nowMs`, or null.
+    /// Returns the first lease whose deadline is at or before `nowMs`, or null if there is none.
     @Nullable Lease firstExpired(long nowMs) {
         for (Lease first = leases.peek(); first != null; first = leases.peek()) {
             if (first.isRevoked()) {
@@ -42,7 +46,7 @@ final class ExpiryQueue {
         return null;
     }
 
-    /// A queued lease was marked as revoked.
+    /// Records that a queued lease was revoked, and purges revoked leases if there are too many.
     void noteRevoked() {
         revoked++;
         if (revoked > REVOKED_MAX && revoked > leases.size() / 2) {

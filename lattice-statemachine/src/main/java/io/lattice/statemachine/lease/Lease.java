@@ -1,13 +1,15 @@
 package io.lattice.statemachine.lease;
 
-/// A lease in memory. Apply thread only.
+/// The in-memory state of one lease: its id, TTL and deadline, and whether it has been revoked.
+/// Only the apply thread uses this class.
 final class Lease {
     private final LeaseId id;
     private final long ttlSeconds;
     private long deadlineMs;
     private boolean revoked;
 
-    /// By which [ExpiryQueue] has it in its order: the deadline as it was then. Changed only outside the queue.
+    /// The sort key in [ExpiryQueue]: the deadline at the time the lease was queued. It may change
+    /// only while the lease is not in the queue.
     long queuedMs;
 
     Lease(LeaseId id, LeaseRecord record) {
@@ -25,12 +27,13 @@ final class Lease {
         return ttlSeconds;
     }
 
-    /// In replicated time.
+    /// Returns the deadline on the replicated lease clock.
     long deadlineMs() {
         return deadlineMs;
     }
 
-    /// Moves the deadline, never to an earlier time: the allowance for late ticks may have become smaller.
+    /// Extends the deadline, but never shortens it. A renewal can compute an earlier deadline,
+    /// because the allowance for late clock ticks may have shrunk.
     void extendTo(long newDeadlineMs) {
         deadlineMs = Math.max(deadlineMs, newDeadlineMs);
     }

@@ -2,9 +2,9 @@ package io.lattice.statemachine.lease;
 
 import org.jspecify.annotations.Nullable;
 
-/// A lease among all tenants' leases.
+/// Identifies a lease across all tenants, by the tenant's keyspace id and the etcd lease id.
 record LeaseId(int keyspace, long id) implements Comparable<LeaseId> {
-    // The record's own would cost more than the rest of a lookup.
+    // The record's generated methods would cost more than the rest of a map lookup.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof LeaseId that && id == that.id && keyspace == that.keyspace;

@@ -20,20 +20,24 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Which keys go with a lease: those in the store, as it was before the log entry that is being applied, and those that the
-/// entry itself has attached so far. Apply thread only.
+/// Tracks which keys are attached to each lease. It combines the keys in the store, which reflects
+/// the state before the log entry being applied, with the keys that this entry has attached so far.
+/// Only the apply thread uses this class.
 ///
-/// In memory there are the numbers of keys in the store. With them a walk over a lease's keys ends at its last one: behind it
-/// there may be any number of deleted ones, of leases revoked before, which RocksDB would walk through. Of a lease that has only
-/// ever had one key, as most do, the key itself is there too if it is short: to look for it would cost more than to delete it.
+/// The number of stored keys of each lease is kept in memory, so that a scan can stop at the
+/// lease's last key. Otherwise RocksDB would step through the tombstones that follow it, and
+/// revoked leases can leave any number of those.
+///
+/// Most leases only ever have one key. If that key is short it is kept in memory too, because
+/// looking it up would cost more than deleting it.
 final class LeaseKeys implements LeaseLinks {
     private static final byte[] LOWEST = new byte[0];
 
     /// A longer key is not kept in memory, so that the limit on leases also bounds their heap.
     private static final int KEPT_KEY_BYTES_MAX = 256;
 
-    /// A permission check walks this many keys. A walk ends at the last key, while a seek would also
-    /// cross the deleted keys behind it.
+    /// A permission check scans the keys one by one if a lease has at most this many. A scan stops
+    /// at the last key, while a seek would also cross the tombstones after it.
     private static final int WALKED_KEYS_MAX = 4;
 
     private final StoreReader store;
@@ -42,7 +46,8 @@ final class LeaseKeys implements LeaseLinks {
 
     private final LeaseWriters writers = new LeaseWriters();
 
-    /// Over the store before the entry; one for all leases that the entry revokes.
+    /// A cursor over the store as it was before the entry. All leases that the entry revokes share
+    /// it.
     private @Nullable Cursor cursor;
 
     LeaseKeys(StoreReader store) {
@@ -56,11 +61,11 @@ final class LeaseKeys implements LeaseLinks {
         }
     }
 
-    /// What the store has of a lease.
+    /// An in-memory summary of the keys that the store holds for one lease.
     private static final class Stored {
         private int count;
 
-        /// The only key, if it is known.
+        /// The lease's only key, or null if that is not known.
         private byte @Nullable [] only;
     }
 
@@ -90,13 +95,14 @@ final class LeaseKeys implements LeaseLinks {
         return store.cursor(Family.LEASE_KEYS, LOWEST, KeyCodec.keyspaceStart(-1));
     }
 
-    /// How many keys of the lease are in the store.
+    /// Returns the number of keys that the store holds for the lease.
     int storedCount(LeaseId lease) {
         Stored stored = storedKeys.get(lease);
         return stored == null ? 0 : stored.count;
     }
 
-    /// Deletes the lease's keys in their order, bit by bit if they take much memory, and returns how many there were.
+    /// Deletes the lease's keys in key order and returns their number. If the keys would take too
+    /// much memory, they are deleted by a sweep (in steps, before later entries).
     int deleteAll(WriteTxn txn, LeaseId lease) {
         Stored stored = storedKeys.get(lease);
         List<byte[]> attached = attachedNow.getOrDefault(lease, List.of());
@@ -120,9 +126,9 @@ final class LeaseKeys implements LeaseLinks {
         if (!readStored(lease, count, take)) {
             return txn.deleteAttached(lease.id(), count);
         }
-        // The entry may have taken some from the lease or deleted them since.
+        // The current entry may have detached or deleted some of these keys.
         if (attached.isEmpty()) {
-            // What is in the store is in order already.
+            // The stored keys are already sorted.
             return txn.deleteAttached(keys, lease.id());
         }
         Collection<byte[]> ordered = new TreeSet<>(Arrays::compareUnsigned);
@@ -135,9 +141,9 @@ final class LeaseKeys implements LeaseLinks {
         return writers;
     }
 
-    /// See [Lessor#allKeys].
+    /// Returns whether `writable` covers all keys of the lease. See [Lessor#allKeys].
     ///
-    /// @param reader of the state before the command
+    /// @param reader reads the state before the command
     boolean all(KeyReader reader, LeaseId lease, KeySpans writable) {
         if (writers.isKnown(lease)) {
             return true;
@@ -159,12 +165,13 @@ final class LeaseKeys implements LeaseLinks {
         return all;
     }
 
-    /// The entry may have taken the key from the lease, or deleted it.
+    /// Returns whether a key is still attached. The current entry may have detached or deleted it.
     private static boolean goesWith(byte @Nullable [] header, LeaseId lease) {
         return header != null && RecordCodec.lease(header) == lease.id();
     }
 
-    /// Hands on the keys until one isn't taken; false then.
+    /// Passes the lease's stored keys to the sink. Stops and returns false when the sink returns
+    /// false.
     private boolean readStored(LeaseId lease, int count, Predicate<byte[]> sink) {
         if (count == 0) {
             return true;
@@ -208,7 +215,7 @@ final class LeaseKeys implements LeaseLinks {
         }
     }
 
-    /// The entry is over.
+    /// Releases the per-entry state after a log entry has been applied.
     void entryEnded() {
         if (!attachedNow.isEmpty()) {
             attachedNow.clear();

@@ -15,24 +15,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Reads leases from a view, as of the log entry that it shows. The caller keeps the view open. Any thread.
+/// Reads the leases of one keyspace (one tenant's data) from a [ReadView], a snapshot of the store
+/// at one applied log entry. The caller must keep the view open. Any thread may use a reader.
 public final class LeaseReader {
     private final ReadView view;
     private final int keyspace;
 
-    /// Reads the leases of one keyspace.
+    /// Creates a reader for the leases of one keyspace.
     public LeaseReader(ReadView view, int keyspace) {
         this.view = view;
         this.keyspace = keyspace;
     }
 
-    /// A lease as it stands.
+    /// The granted and the remaining TTL of a lease.
     ///
-    /// @param grantedSeconds its TTL
-    /// @param remainingSeconds what is left of that, rounded down; 0 for one that has ended and is about to be revoked
+    /// @param grantedSeconds the granted TTL
+    /// @param remainingSeconds the remaining TTL, rounded down; 0 for a lease that has expired and
+    ///     is about to be revoked
     public record Status(long grantedSeconds, long remainingSeconds) {}
 
-    /// A lease, or null if it doesn't exist.
+    /// Returns the status of a lease, or null if the lease does not exist.
     public @Nullable Status find(long lease) {
         byte[] stored = view.stored().get(Family.LEASES, KeyCodec.lease(keyspace, lease));
         if (stored == null) {
@@ -40,24 +42,26 @@ public final class LeaseReader {
         }
         LeaseRecord record = LeaseRecord.decode(stored);
         long remainingMs = Math.max(0, record.deadlineMs() - view.leaseClock().nowMs());
-        // The deadline holds an allowance beyond the TTL.
+        // The deadline includes an allowance for late clock ticks on top of the TTL.
         long remaining =
                 Math.min(record.ttlSeconds(), TimeUnit.MILLISECONDS.toSeconds(remainingMs));
         return new Status(record.ttlSeconds(), remaining);
     }
 
-    /// The keys that go with a lease, in order; none if it doesn't exist. For leases with few of them: see [#allKeys].
+    /// Returns the keys attached to a lease in key order, or an empty list if the lease does not
+    /// exist. Use [#allKeys] for leases that may have many keys.
     public List<ByteString> keys(long lease) {
         List<ByteString> keys = new ArrayList<>();
         var _ = allKeys(lease, keys::add);
         return keys;
     }
 
-    /// Whether all keys that go with a lease are so; true if it doesn't exist. Ends with the first one that isn't.
+    /// Returns whether all keys attached to a lease pass the test, or true if the lease does not
+    /// exist. Stops at the first key that fails.
     public boolean allKeys(long lease, Predicate<ByteString> test) {
         byte[] lower = KeyCodec.lease(keyspace, lease);
         if (view.stored().get(Family.LEASES, lower) == null) {
-            // Its keys may still be there.
+            // The keys of a revoked lease may still be in the store.
             return true;
         }
         byte[] upper = KeyCodec.leaseKeysEnd(keyspace, lease);
@@ -85,12 +89,13 @@ public final class LeaseReader {
                         key -> exists(reader, key));
     }
 
-    /// A key that a sweep has yet to delete is still stored, but no longer exists.
+    /// Returns whether a stored key exists. It does not if a sweep (a large deletion that is
+    /// written in steps) has yet to remove it.
     private boolean exists(KeyReader reader, byte[] key) {
         return !view.isSweeping() || reader.get(key, reader.revision()) != null;
     }
 
-    /// The ids of all leases, those that end first in front.
+    /// Returns the ids of all leases, earliest deadline first.
     public List<Long> ids() {
         List<Listed> leases = new ArrayList<>();
         byte[] lower = KeyCodec.keyspaceStart(keyspace);

@@ -5,14 +5,15 @@ import static io.lattice.statemachine.storage.KeyCodec.putLong;
 
 import io.lattice.statemachine.storage.StorageException;
 
-/// The stored form of a lease, big-endian: TTL (8), deadline (8).
+/// The stored form of a lease: the TTL followed by the deadline, each 8 bytes and big-endian.
 ///
 /// @param ttlSeconds the granted time to live
-/// @param deadlineMs when it ends, in the replicated time of [io.lattice.statemachine.keyspace.LeaseClock]
+/// @param deadlineMs the expiry time on the replicated
+///     [io.lattice.statemachine.keyspace.LeaseClock]
 public record LeaseRecord(long ttlSeconds, long deadlineMs) {
     private static final int BYTES = 2 * Long.BYTES;
 
-    /// The stored form.
+    /// Encodes the lease for storage.
     public byte[] encode() {
         byte[] bytes = new byte[BYTES];
         putLong(bytes, 0, ttlSeconds);
@@ -20,7 +21,7 @@ public record LeaseRecord(long ttlSeconds, long deadlineMs) {
         return bytes;
     }
 
-    /// Reads the stored form.
+    /// Decodes a lease that [#encode()] produced.
     public static LeaseRecord decode(byte[] bytes) {
         if (bytes.length != BYTES) {
             throw new StorageException(

@@ -10,34 +10,37 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
-/// For a lease the users that may write all its keys, as far as they are known. Replicas may know different ones: that spares a look at the
-/// keys, and must never decide otherwise than the look would. Apply thread only.
+/// Caches, per lease, the users who are known to have write permission for all keys attached to
+/// that lease. A cache hit saves scanning the lease's keys in a permission check.
+///
+/// The cache may differ between replicas, so a hit must always give the same result as the scan
+/// would. Only the apply thread uses this class.
 final class LeaseWriters {
-    /// Known for one lease; the one that was noted first gives way.
+    /// The limit on cached users per lease. The oldest entry is evicted first.
     private static final int USERS_MAX = 16;
 
-    /// Leases whose users are known; the one that was noted first gives way.
+    /// The limit on cached leases. The oldest entry is evicted first.
     private static final int LEASES_MAX = 256;
 
     private final SequencedMap<LeaseId, List<Requester>> known = new LinkedHashMap<>();
     private AuthState auth = AuthState.EMPTY;
     private Requester attaching = Requester.NOBODY;
 
-    /// See [Lessor#attachAs].
+    /// Sets the current requester. See [Lessor#attachAs].
     void attachAs(Requester requester, AuthState state) {
         auth = state;
-        // Many leases may remember the same one.
+        // Keep an equal instance, so that many leases can share one object.
         if (!requester.equals(attaching)) {
             attaching = requester;
         }
     }
 
-    /// Whether the one that attaches is known to be one of a lease's.
+    /// Returns whether the current requester is known to be allowed to write all keys of the lease.
     boolean isKnown(LeaseId lease) {
         return known.getOrDefault(lease, List.of()).contains(attaching);
     }
 
-    /// The one that attaches may write all keys of a lease.
+    /// Records that the current requester may write all keys of the lease.
     void note(LeaseId lease) {
         if (attaching.isKnown()) {
             List<Requester> users = known.computeIfAbsent(lease, _ -> new ArrayList<>(1));
@@ -51,7 +54,7 @@ final class LeaseWriters {
         }
     }
 
-    /// A lease has got a key, which not everybody may write.
+    /// Handles a key being attached to a lease: evicts the cached users who may not write that key.
     void attached(LeaseId lease, byte[] key) {
         List<Requester> users = known.isEmpty() ? null : known.get(lease);
         if (users != null) {

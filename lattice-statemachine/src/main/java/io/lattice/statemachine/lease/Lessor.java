@@ -19,20 +19,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// All leases of the store: grants, renews and revokes them, and revokes those whose time is up when a tick moves the time.
+/// Manages all leases of the store. It grants, renews and revokes leases, and revokes expired ones
+/// when the lease clock advances.
 ///
-/// Time is [LeaseClock]: it moves by ticks that the leader proposes, each with what passed on the leader's monotonic clock. A
-/// lease that is granted or renewed ends at now + allowance + TTL, where now was measured at the last tick, which is a while
-/// ago. The allowance, which came with that tick, is at least that while: the leader leaves uncounted what it takes longer.
-/// So a lease never ends before its TTL has passed since the grant or renewal was applied, and late by at most the allowance
-/// and the time to the tick that finds it ended.
+/// Time is the replicated [LeaseClock]. The leader advances it by proposing ticks, which are
+/// commands that carry the time elapsed on the leader's monotonic clock. A granted or renewed lease
+/// expires at the clock's time plus an allowance plus the TTL. The allowance is needed because the
+/// clock shows the time of the last tick, which lies in the past. Each tick carries the allowance,
+/// and if the next tick takes longer than that, the leader does not count the excess. A lease
+/// therefore never expires before its TTL has passed since the grant or renewal was applied. It
+/// expires late by at most the allowance plus the wait for the tick that finds it expired.
 ///
-/// A lease that has ended exists, as in etcd, until it is revoked: ticks revoke a bounded number each. A renewal that finds it
-/// before that revokes it.
+/// As in etcd, an expired lease exists until it is revoked. Each tick revokes a bounded number of
+/// leases. A renewal of an expired lease also revokes it.
 ///
-/// Apply thread only, except for the counts.
+/// Only the apply thread uses this class, except for the `count` methods.
 public final class Lessor {
-    /// In an entry that changes much already, leases with so many keys are deleted bit by bit: one command may end thousands of them.
+    /// Once a log entry's batch is large, leases with at least this many keys are deleted by a
+    /// sweep (in steps, before later entries), because one command may revoke thousands of leases.
     private static final int LARGE_ENTRY_KEYS_MIN = 16;
 
     private final Map<LeaseId, Lease> leases = new HashMap<>();
@@ -47,9 +51,9 @@ public final class Lessor {
         this.limits = limits;
     }
 
-    /// Reads the leases of an opened store.
+    /// Loads the leases of an open store.
     ///
-    /// @param limits from how many keys on those of a revoked lease are deleted bit by bit
+    /// @param limits sets the number of keys from which a revoked lease's keys are deleted in steps
     public static Lessor load(StoreReader store, SweepLimits limits) {
         Lessor lessor = new Lessor(new LeaseKeys(store), limits);
         try (Cursor stored = store.cursor(Family.LEASES, new byte[0], KeyCodec.keyspaceStart(-1))) {
@@ -70,46 +74,48 @@ public final class Lessor {
         countByKeyspace.merge(lease.id().keyspace(), 1, Integer::sum);
     }
 
-    /// Hears of the keys that entries attach and detach.
+    /// Returns the listener to notify when log entries attach keys to leases or detach them.
     public LeaseLinks links() {
         return keys;
     }
 
-    /// Whether a lease exists.
+    /// Returns whether a lease exists.
     public boolean exists(int keyspace, long id) {
         return leases.containsKey(new LeaseId(keyspace, id));
     }
 
-    /// In whose name keys are attached to leases from now on, with the newest auth revision. Nobody's if users don't count, or if
-    /// the request was made out at an earlier one.
+    /// Sets the user on whose behalf the following commands attach keys to leases.
     ///
-    /// @param auth the newest users and roles
+    /// @param requester the user, with the latest auth revision; [Requester#NOBODY] if
+    ///     authentication is disabled or the request was authenticated at an earlier auth revision
+    /// @param auth the latest users and roles
     public void attachAs(Requester requester, AuthState auth) {
         keys.writers().attachAs(requester, auth);
     }
 
-    /// Whether the one that [#attachAs] names may write all keys of a lease; true if the lease doesn't exist. Keys that were looked at
-    /// aren't again, unless somebody else has attached one since that it may not write.
+    /// Returns whether the user set by [#attachAs] may write all keys of a lease, or true if the
+    /// lease does not exist. A positive result is cached. It is dropped when another user attaches
+    /// a key that this user may not write.
     ///
-    /// @param writable the keys that it may write
+    /// @param writable the keys that the user may write
     public boolean allKeys(EntryBatch batch, int keyspace, long id, KeySpans writable) {
         return !exists(keyspace, id)
                 || keys.all(batch.begin(keyspace), new LeaseId(keyspace, id), writable);
     }
 
-    /// How many leases there are. Any thread.
+    /// Returns the total number of leases. Any thread may call this.
     public int count() {
         return count;
     }
 
-    /// Returns how many leases a keyspace has. Any thread.
+    /// Returns the number of leases in a keyspace (one tenant's data). Any thread may call this.
     public int count(int keyspace) {
         return countByKeyspace.getOrDefault(keyspace, 0);
     }
 
-    /// Makes a lease, and returns false if there is one of that id.
+    /// Grants a lease. Returns false if a lease with that id already exists.
     ///
-    /// @param ttlSeconds at most etcd's bound of 9,000,000,000
+    /// @param ttlSeconds the TTL, at most etcd's limit of 9,000,000,000
     public boolean grant(EntryBatch batch, int keyspace, long id, long ttlSeconds) {
         if (exists(keyspace, id)) {
             return false;
@@ -123,16 +129,17 @@ public final class Lessor {
         return true;
     }
 
-    /// Begins a lease's time anew.
+    /// Renews a lease by restarting its TTL. Revokes the lease instead if it has expired.
     ///
-    /// @return its TTL in seconds, or 0 if it doesn't exist or its time was up
+    /// @return the TTL in seconds, or 0 if the lease does not exist or had expired
     public long renew(EntryBatch batch, int keyspace, long id) {
         Lease lease = leases.get(new LeaseId(keyspace, id));
         if (lease == null) {
             return 0;
         }
         if (lease.deadlineMs() <= batch.leaseClock().nowMs()) {
-            // The client takes its keys for deleted once it knows.
+            // Revoke at once: the client assumes that the keys are deleted when it gets the
+            // response.
             revoke(batch, lease);
             return 0;
         }
@@ -149,7 +156,8 @@ public final class Lessor {
         batch.putLease(lease.id().keyspace(), lease.id().id(), lease.record().encode());
     }
 
-    /// Ends a lease and deletes its keys, sorted, in one revision. Returns false if it doesn't exist.
+    /// Revokes a lease and deletes its keys, in key order and in one revision. Returns false if the
+    /// lease does not exist.
     public boolean revoke(EntryBatch batch, int keyspace, long id) {
         Lease lease = leases.get(new LeaseId(keyspace, id));
         if (lease == null) {
@@ -159,7 +167,7 @@ public final class Lessor {
         return true;
     }
 
-    /// Returns how many keys it deleted.
+    /// Revokes a lease and returns the number of deleted keys.
     private int revoke(EntryBatch batch, Lease lease) {
         LeaseId id = lease.id();
         int deleted = deleteKeys(batch, id);
@@ -188,10 +196,10 @@ public final class Lessor {
         return deleted;
     }
 
-    /// Moves the time and revokes what has ended, as much as the tick allows.
+    /// Advances the lease clock and revokes expired leases, up to the limit that the tick carries.
     ///
-    /// @param term of the log entry that the tick is in
-    /// @return false if the tick doesn't count, so that nothing was done
+    /// @param term the term of the log entry that contains the tick
+    /// @return false if the tick was ignored, because it is from another term or out of sequence
     public boolean tick(EntryBatch batch, LeaseTick tick, long term) {
         LeaseClock clock = batch.leaseClock();
         if (tick.getTerm() != term || tick.getNumber() != clock.ticks() + 1) {
@@ -212,7 +220,8 @@ public final class Lessor {
         return true;
     }
 
-    /// The next ended lease, if it and the keys that it had before the entry are no more than `left`.
+    /// Returns the next expired lease if it fits the remaining budget `left`, or else null. The
+    /// lease costs one, plus one for each key that it had before the log entry.
     private @Nullable Lease nextWithin(EntryBatch batch, long left, LeaseClock clock) {
         Lease next = queue.firstExpired(clock.nowMs());
         if (next == null) {
@@ -224,12 +233,13 @@ public final class Lessor {
         return before < left ? next : null;
     }
 
-    /// Whether there are leases whose time is up.
+    /// Returns whether any lease has expired.
     public boolean hasExpired(LeaseClock clock) {
         return queue.firstExpired(clock.nowMs()) != null;
     }
 
-    /// The entry that was applied is in the store, or failed for good.
+    /// Releases per-entry state. Call it once the entry has been written to the store or has failed
+    /// permanently.
     public void entryEnded() {
         keys.entryEnded();
     }

@@ -1,5 +1,8 @@
-/// Leases: which there are, when they end in replicated time, which keys go with them. Changed by the apply thread only, with
-/// nothing but the log to go by: no clock, no timer. What is here in memory is rebuilt from the store when that is opened.
+/// Manages leases: which leases exist, when they expire on the replicated clock, and which keys are
+/// attached to them.
+///
+/// Only the apply thread changes leases. It relies on the Raft log alone, and uses no system clock
+/// or timer. The in-memory state is rebuilt from the store when the store is opened.
 @NullMarked
 package io.lattice.statemachine.lease;
 
