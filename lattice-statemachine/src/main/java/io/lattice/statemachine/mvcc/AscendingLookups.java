@@ -6,14 +6,17 @@ import io.lattice.statemachine.storage.StoreReader;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the headers of the live records of many keys, asked for in ascending order. A key near the one before costs a
-/// step of a cursor, a fraction of what it costs to look it up.
+/// Looks up the record headers (revisions, version and lease) of many live keys that are requested
+/// in ascending order. It reuses one RocksDB cursor. A key close to the previous one then costs a
+/// cursor step, which is a fraction of the cost of a point lookup.
 final class AscendingLookups implements AutoCloseable {
     private final Cursor live;
     private byte @Nullable [] at;
 
-    /// @param first the lowest key that will be asked for
-    /// @param last the highest
+    /// Opens a cursor for lookups between two keys.
+    ///
+    /// @param first the lowest key that will be requested
+    /// @param last the highest key that will be requested
     AscendingLookups(StoreReader store, byte[] first, byte[] last) {
         byte[] behindLast = Arrays.copyOf(last, last.length + 1);
         live = store.cursor(Family.CURRENT, first, behindLast);
@@ -24,7 +27,8 @@ final class AscendingLookups implements AutoCloseable {
         return live.valid() ? live.key() : null;
     }
 
-    /// The header of the key's live record, or null if there is none. No key may be below one asked for before.
+    /// Returns the header of the key's live record, or null if there is none. The key must not be
+    /// lower than any key requested before.
     byte @Nullable [] latest(byte[] key) {
         for (int step = 0; step < StoredKeys.STEPS_BEFORE_SEEK && isBefore(key); step++) {
             live.next();
@@ -37,7 +41,7 @@ final class AscendingLookups implements AutoCloseable {
         return Arrays.equals(at, key) ? LiveRecords.header(live) : null;
     }
 
-    /// Bytes of the whole record that was found last.
+    /// Returns the full size in bytes of the record that was found last.
     int latestBytes() {
         return LiveRecords.bytes(live);
     }

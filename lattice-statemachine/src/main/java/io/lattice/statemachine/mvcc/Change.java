@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.lattice.statemachine.storage.KeyCodec;
 import org.jspecify.annotations.Nullable;
 
-/// One change of a key as it was applied: what a watch tells of. Shares the bytes of the record that the write made, so it
-/// costs nothing but itself. Immutable.
+/// One applied put or deletion of a key, from which a watch event is built. It shares the byte
+/// arrays of the write instead of copying them, so it is cheap to keep. Instances are immutable.
 public final class Change {
     private static final long NO_PREVIOUS = 0;
     private static final long UNKNOWN_PREVIOUS = -1;
@@ -24,8 +24,10 @@ public final class Change {
         this.previousSub = previousSub;
     }
 
-    /// @param record what the change made, [RecordCodec#TOMBSTONE] for a deletion
-    /// @param previous the superseded record or its header, null if the key did not exist
+    /// Creates a change from a write that is being applied.
+    ///
+    /// @param record the record that was written, or [RecordCodec#TOMBSTONE] for a deletion
+    /// @param previous the superseded record or its header, or null if the key did not exist
     static Change of(long main, byte[] key, byte[] record, byte @Nullable [] previous) {
         return previous == null
                 ? new Change(main, key, record, NO_PREVIOUS, 0)
@@ -37,12 +39,12 @@ public final class Change {
                         RecordCodec.modSub(previous));
     }
 
-    /// A deletion of a key that exists, of whose record nothing is known here.
+    /// Creates the deletion of an existing key whose previous record is not known.
     static Change ofDeletion(long main, byte[] key) {
         return new Change(main, key, RecordCodec.TOMBSTONE, UNKNOWN_PREVIOUS, 0);
     }
 
-    /// A change as it is stored.
+    /// Creates a change from a stored event.
     static Change ofEvent(int keyspace, long main, byte[] event) {
         return new Change(
                 main,
@@ -52,42 +54,45 @@ public final class Change {
                 EventCodec.hasPrevious(event) ? EventCodec.previousSub(event) : 0);
     }
 
-    /// The keyspace of the key.
+    /// Returns the id of the keyspace (tenant) that the key belongs to.
     public int keyspace() {
         return KeyCodec.keyspaceOf(key);
     }
 
-    /// The main revision at which it happened.
+    /// Returns the main revision of the change.
     public long revision() {
         return main;
     }
 
-    /// The `current` key that changed. Not to be modified.
+    /// Returns the changed key as stored in the `current` column family: the keyspace id followed
+    /// by the user key. The caller must not modify the array.
     public byte[] key() {
         return key;
     }
 
-    /// The user key, sharing its bytes.
+    /// Returns the user key without copying its bytes.
     public ByteString userKey() {
         return RecordCodec.userKey(key);
     }
 
-    /// The record that a put made, see [RecordCodec]; empty for a deletion. Not to be modified.
+    /// Returns the record that a put wrote (see [RecordCodec]), or an empty array for a deletion.
+    /// The caller must not modify the array.
     public byte[] record() {
         return record;
     }
 
-    /// Whether the key was deleted.
+    /// Returns whether the key was deleted.
     public boolean isDeletion() {
         return RecordCodec.isTombstone(record);
     }
 
-    /// Whether the key did not exist before the change.
+    /// Returns whether the key did not exist before the change.
     public boolean isCreation() {
         return previousMain == NO_PREVIOUS;
     }
 
-    /// Whether the change names the one that it superseded; else that is looked up.
+    /// Returns whether the revision of the superseded record is known. If not, it must be looked
+    /// up.
     boolean namesPrevious() {
         return previousMain != UNKNOWN_PREVIOUS;
     }
@@ -100,7 +105,7 @@ public final class Change {
         return previousSub;
     }
 
-    /// Bytes of key and record.
+    /// Returns the size of the key and the record in bytes.
     public int bytes() {
         return key.length + record.length;
     }

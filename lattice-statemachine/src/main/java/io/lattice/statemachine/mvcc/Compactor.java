@@ -17,26 +17,34 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Removes what a compaction at revision C freed, on a thread of its own, in batches of bounded size.
+/// Deletes the MVCC history that an etcd compaction has freed. It runs on a background thread and
+/// writes batches of bounded size.
 ///
-/// It walks the events from the last finished compaction to C. Each event names the record that it superseded: that record and
-/// its event go. A deletion before C takes its own tombstone along; one exactly at C stays until the next compaction, since a
-/// watch from C must still see it. So after Compact(5) on put(1) put(2) delete(4) put(5) put(7) the events 1, 2 and 4 are gone.
-/// All are deletions of known keys: nothing is read but the events, and the work is that of what changed, not of the store.
+/// For a compaction at revision C, it scans the stored events (one per put or deletion) from the
+/// last finished compaction up to C. Each event identifies the record that it superseded, and that
+/// record and its event are deleted. A deletion before C also removes its own tombstone. A
+/// tombstone exactly at C stays until the next compaction, because a watch from C must still see
+/// it. For example, after Compact(5) on put(1) put(2) delete(4) put(5) put(7), the events 1, 2 and
+/// 4 are gone. Only events are read and everything is deleted by exact key, so the work is
+/// proportional to the number of changes and not to the size of the store.
 ///
-/// No lock is needed against the apply thread. Apply never touches a superseded record or an old event again, and reads only
-/// at revisions that keep their answer (see `StoredKeys`). It adds events above C only, since C was at most the newest
-/// revision. The progress mark rides in each batch, so after a crash the walk resumes, at worst deleting what is already gone.
+/// No lock against the apply thread is needed. That thread never modifies a superseded record or an
+/// old event, and it reads only at revisions whose results compaction does not change (see
+/// `StoredKeys`). It adds events only above C, because C was at most the latest revision. Each
+/// batch also stores the progress, so the scan resumes after a crash. At worst it deletes entries
+/// that are already gone.
 ///
-/// At most one target per keyspace is queued: a later compaction includes an earlier one.
+/// At most one target revision is queued per keyspace (one tenant's keys), because a later
+/// compaction includes an earlier one.
 public final class Compactor implements AutoCloseable {
-    /// Entries wait while a batch is written, for a few milliseconds.
+    /// The batch size. Log entries wait for a few milliseconds while a batch is written.
     private static final int EVENTS_PER_BATCH = 1_024;
 
-    /// Of an event: its head with a key of usual length, without the value that was put.
+    /// The number of bytes to read of each event: enough for a key of usual length, without the
+    /// value.
     private static final int HEAD_BYTES = 256;
 
-    /// Someone who waits until a compaction is done and durable.
+    /// A caller that waits until a compaction is finished and durable.
     private record Waiter(int keyspace, long revision, CompletableFuture<Void> done) {}
 
     private final RocksStore store;
@@ -49,7 +57,8 @@ public final class Compactor implements AutoCloseable {
     private boolean closing;
     private volatile @Nullable Throwable failure;
 
-    /// Starts the thread, and resumes what an earlier process left undone.
+    /// Starts the background thread and resumes any compaction that an earlier process left
+    /// unfinished.
     public Compactor(RocksStore store, StoreMetadata state) {
         this.store = store;
         this.buffer = store.newBuffer();
@@ -65,8 +74,9 @@ public final class Compactor implements AutoCloseable {
         thread.start();
     }
 
-    /// Queues a compaction. Call only after the batch that set the compact revision was written, and for no revision at or above
-    /// a deletion that is still being written, see [Sweeps#droppable].
+    /// Queues a compaction. Call this only after the batch that set the compact revision has been
+    /// written. The revision must be below that of any unfinished sweep (a large deletion that is
+    /// written in steps); see [Sweeps#droppable].
     public void schedule(int keyspace, long revision) {
         synchronized (lock) {
             if (revision <= finished.getOrDefault(keyspace, Revision.NEVER_COMPACTED)) {
@@ -77,8 +87,10 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /// Completes once everything that a compaction at `revision` freed is deleted and that is durable; exceptionally if the
-    /// store fails or closes first, then with a [CancellationException]. Who doesn't want to know any more cancels it.
+    /// Returns a future that completes once everything that a compaction at `revision` freed is
+    /// durably deleted. The future fails if the store fails first. If the store closes first, it
+    /// fails with a [CancellationException]. A caller that no longer needs the result should cancel
+    /// it.
     public CompletableFuture<Void> finished(int keyspace, long revision) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         synchronized (lock) {
@@ -96,13 +108,14 @@ public final class Compactor implements AutoCloseable {
         return done;
     }
 
-    /// What ended the thread, if something did. Whoever applies the log asks before each entry and ends the process: a store
-    /// that fails for one thread cannot be trusted by the other.
+    /// Returns the exception that ended the background thread, or null. The apply thread checks
+    /// this before each entry and ends the process, because a store that fails for one thread
+    /// cannot be trusted by another.
     public @Nullable Throwable failure() {
         return failure;
     }
 
-    /// Stops after the batch in progress; the rest is resumed at the next start.
+    /// Stops the thread after its current batch. The remaining work resumes at the next start.
     @Override
     public void close() {
         synchronized (lock) {
@@ -114,7 +127,8 @@ public final class Compactor implements AutoCloseable {
             try {
                 thread.join();
             } catch (InterruptedException e) {
-                // The database must not be closed under the thread; its batch in progress is short.
+                // Keep waiting: the database must stay open while the thread finishes its short
+                // batch.
                 interrupted = true;
             }
         }
@@ -137,14 +151,15 @@ public final class Compactor implements AutoCloseable {
             }
             failWaiters(closed());
         } catch (RuntimeException | Error e) {
-            // Whatever it was: a thread that died unnoticed would leave compactions waiting for
-            // ever.
+            // Catch everything: if the thread died unnoticed, compaction requests would wait
+            // forever.
             failure = e;
             failWaiters(e);
         }
     }
 
-    /// The next target, or null when closing. Serves waiters that need no work in between.
+    /// Waits for the next target and returns it, or null when closing. Meanwhile it completes the
+    /// waiters whose compaction has already finished.
     private Map.@Nullable Entry<Integer, Long> awaitWork() {
         while (true) {
             synchronized (lock) {
@@ -168,7 +183,7 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /// Returns false if it was interrupted by closing.
+    /// Compacts a keyspace up to `target`. Returns false if closing interrupted the work.
     private boolean compact(int keyspace, long target) {
         Revision next = new Revision(Math.max(0, mark(keyspace)), 0);
         byte[] end = KeyCodec.event(keyspace, target + 1, 0);
@@ -197,8 +212,8 @@ public final class Compactor implements AutoCloseable {
                 }
                 more = events.valid();
             }
-            // The target's mark says that all is done; a revision may have more events than a
-            // batch.
+            // Store the target as progress only when all is done, because one revision may have
+            // more events than fit in a batch.
             writeMark(keyspace, more ? Math.min(next.main(), target - 1) : target);
             store.write(buffer);
         }

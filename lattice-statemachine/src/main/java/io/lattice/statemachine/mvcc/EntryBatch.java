@@ -24,13 +24,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Everything that one log entry changes, collected for one atomic write. Its commands are applied one after the other, each
-/// seeing those before it; the store stays untouched until the whole is written. Apply thread only.
+/// Collects all changes of one Raft log entry for a single atomic write to the store. The entry's
+/// commands are applied in order, and each sees the effects of the earlier ones. The store itself
+/// is unchanged until the batch is written. An entry may change several keyspaces (the isolated key
+/// sets of tenants). Only the apply thread uses this class.
 public final class EntryBatch {
-    /// Writes in one batch, of which each takes some hundred bytes of memory.
+    /// The limit on writes per batch. Each write takes a few hundred bytes of memory.
     private static final int WRITES_MAX = 50_000;
 
-    /// Changes that are kept for those who watch: as many as the keys of a lease may be of which they are told.
+    /// The limit on changes kept for watchers. It equals the largest number of a lease's keys whose
+    /// deletion is reported to watchers directly.
     static final int CHANGES_MAX = 100_000;
 
     private final WriteBuffer buffer;
@@ -49,7 +52,8 @@ public final class EntryBatch {
     private Operations operations = Operations.NONE;
     private final List<KeyRange> untold = new ArrayList<>();
 
-    /// Begins an entry over the state before it. The buffer must be empty and is the batch's until the write.
+    /// Starts a batch on top of the state before the log entry. The buffer must be empty, and the
+    /// batch owns it until it is written.
     public EntryBatch(
             StoreReader store,
             HeaderCache headers,
@@ -70,7 +74,7 @@ public final class EntryBatch {
         this.featureLevel = before.featureLevel();
     }
 
-    /// The keyspace as the entry's commands so far left it.
+    /// Returns the state of a keyspace after the commands applied so far.
     public Keyspace keyspace(int id) {
         if (lastUsed != null && lastUsed.id() == id) {
             return lastUsed;
@@ -80,24 +84,25 @@ public final class EntryBatch {
         return lastUsed;
     }
 
-    /// Begins the next command on a keyspace. One at a time.
+    /// Starts the write transaction of the next command. Only one transaction may be open at a
+    /// time.
     public WriteTxn begin(int keyspace) {
         return new WriteTxn(this, overlay, buffer, links, keyspace(keyspace));
     }
 
-    /// Has [#changes()] kept from here on; called before the first command.
+    /// Enables the collection of [#changes()]. Call this before the first command.
     public void keepChanges() {
         changes = new ArrayList<>();
     }
 
-    /// What the entry changed so far, in the order of revisions within a keyspace; null if nobody
-    /// wanted to know, or if it is too much to be kept.
+    /// Returns the key changes so far, in revision order within each keyspace. Returns null if
+    /// collection was not enabled or there are too many changes to keep.
     public @Nullable List<Change> changes() {
         return changes;
     }
 
-    /// Ranges in which [#changes()] lacks deletions, since they are too many for the memory. Those who want to know have to look
-    /// them up.
+    /// Returns the ranges whose deletions are missing from [#changes()] because they are too many
+    /// to hold in memory. Watchers must read those deletions from the history.
     public List<KeyRange> untold() {
         return untold;
     }
@@ -126,7 +131,8 @@ public final class EntryBatch {
         }
     }
 
-    /// Null if none are kept. Who wants to know looks them up then, as for an entry that is written in parts.
+    /// Returns the list to add a change to, or null if changes are not kept. Watchers then read the
+    /// history, as they do for an entry that is written in several batches.
     private @Nullable List<Change> changesWithRoom() {
         if (changes != null && changes.size() == CHANGES_MAX) {
             changes = null;
@@ -149,33 +155,34 @@ public final class EntryBatch {
         operations = operations.plus(puts, deletions);
     }
 
-    /// What its commands did so far.
+    /// Returns the operation counts of the commands applied so far.
     public Operations operations() {
         return operations;
     }
 
-    /// Sets the compact revision, at once for every later command. The deletion of what it frees is left to the [Compactor].
+    /// Sets the compact revision, which takes effect for the next command. The [Compactor] deletes
+    /// the freed history later.
     public void compact(int keyspace, long revision) {
         committed(keyspace(keyspace).compactedAt(revision));
         compactions.put(keyspace, revision);
     }
 
-    /// Sets the alarms that stand, at once for every later command.
+    /// Sets the active alarms, which take effect for the next command.
     public void setAlarms(int keyspace, List<AlarmMember> alarms) {
         committed(keyspace(keyspace).withAlarms(alarms));
     }
 
-    /// What members say about themselves, by node id.
+    /// Returns the attributes that members have published, by node id.
     public Map<String, PublishMember> members() {
         return members;
     }
 
-    /// Sets users and roles, at once for every later command.
+    /// Sets the users and roles, which take effect for the next command.
     public void setAuth(int keyspace, AuthState auth) {
         committed(keyspace(keyspace).withAuth(auth));
     }
 
-    /// Keeps what a member says about itself, replacing what it said before.
+    /// Stores the attributes that a member publishes, replacing its earlier ones.
     public void publish(PublishMember member) {
         Map<String, PublishMember> changing = new HashMap<>(members);
         changing.put(member.getNodeId(), member);
@@ -183,7 +190,7 @@ public final class EntryBatch {
         buffer.put(Family.META, KeyCodec.member(member.getNodeId()), member.toByteArray());
     }
 
-    /// Forgets what a member said about itself.
+    /// Deletes the attributes that a member has published.
     public void unpublish(String nodeId) {
         Map<String, PublishMember> changing = new HashMap<>(members);
         if (changing.remove(nodeId) != null) {
@@ -192,23 +199,23 @@ public final class EntryBatch {
         }
     }
 
-    /// Who the members are, as the entry's commands so far left them.
+    /// Returns the member list after the commands applied so far.
     public AgreedMembers agreedMembers() {
         return agreedMembers;
     }
 
-    /// Changes who the members are.
+    /// Replaces the member list.
     public void agree(AgreedMembers after) {
         agreedMembers = after;
         buffer.put(Family.META, KeyCodec.agreedMembers(), after.encode().toByteArray());
     }
 
-    /// What all members understand, as the entry's commands so far left it.
+    /// Returns the feature level that all members support, after the commands applied so far.
     public int featureLevel() {
         return featureLevel;
     }
 
-    /// Raises that.
+    /// Raises the cluster's feature level.
     public void raiseLevel(int level) {
         featureLevel = level;
         byte[] bytes = new byte[Integer.BYTES];
@@ -216,27 +223,28 @@ public final class EntryBatch {
         buffer.put(Family.META, KeyCodec.featureLevel(), bytes);
     }
 
-    /// The time by which leases expire, as the entry's commands so far left it.
+    /// Returns the clock by which leases expire, after the commands applied so far.
     public LeaseClock leaseClock() {
         return leaseClock;
     }
 
-    /// Moves that time.
+    /// Advances the lease clock.
     public void tick(LeaseClock after) {
         leaseClock = after;
     }
 
-    /// Keeps a lease.
+    /// Stores the encoded record of a lease.
     public void putLease(int keyspace, long lease, byte[] value) {
         buffer.put(Family.LEASES, KeyCodec.lease(keyspace, lease), value);
     }
 
-    /// Drops a lease. Its keys are the caller's to delete.
+    /// Deletes the record of a lease. The caller must delete the lease's keys.
     public void dropLease(int keyspace, long lease) {
         buffer.delete(Family.LEASES, KeyCodec.lease(keyspace, lease));
     }
 
-    /// The deletions that are still being written, as the entry's commands so far left them.
+    /// Returns the unfinished sweeps (large deletions that are written in steps), after the
+    /// commands applied so far.
     public Sweeps sweeps() {
         return overlay.sweeps();
     }
@@ -249,50 +257,58 @@ public final class EntryBatch {
         return limits;
     }
 
-    /// How many keys went with a lease before this entry, at most `max`.
+    /// Returns the number of keys that were attached to a lease before this entry, capped at `max`.
     ///
-    /// @param stored how many the store has, deleted ones that are left included
+    /// @param stored the number of keys stored for the lease, including those that a sweep has yet
+    ///     to remove
     public int attachedBefore(int keyspace, long lease, int stored, int max) {
         return before.sweeps().concern(keyspace)
                 ? overlay.countStored(before.sweeps(), keyspace, lease, stored, max)
                 : Math.min(stored, max);
     }
 
-    /// Whether it should be written before the next command: memory is bounded, whatever an entry's commands do.
+    /// Returns whether the batch should be written before the next command. This bounds memory use,
+    /// whatever the entry's commands do.
     ///
-    /// How deletions are written depends on it, so it goes by what was changed. What was read differs: only the node that
-    /// answers a client reads for the answer.
+    /// The result affects how deletions are written, so it must be the same on all replicas and
+    /// depends only on what was changed. What was read differs between replicas, because only the
+    /// node that responds to the client reads data for the response.
     public boolean isLarge() {
         return buffer.length() >= limits.partBytes() || buffer.count() >= WRITES_MAX;
     }
 
-    /// Forgets what was only read, if that is much. Between two commands.
+    /// Evicts cached keys that were only read, if they take much memory. Call this only between
+    /// commands.
     public void makeRoom() {
         overlay.makeRoom();
     }
 
-    /// The highest compact revision set per keyspace.
+    /// Returns the highest compact revision that this batch has set, per keyspace.
     public Map<Integer, Long> compactions() {
         return compactions;
     }
 
-    /// Completes the batch with the position of the entry and returns the state that holds once it is written.
+    /// Completes the batch with the entry's log position, and returns the state that is valid once
+    /// the batch is written.
     public StoreMetadata finish(long term, long index) {
         return finish(index, term, index);
     }
 
-    /// Completes the batch with only the first commands of the entry: those that follow get a batch of their own.
+    /// Completes a batch that holds only the first commands of the entry. The remaining commands go
+    /// into another batch.
     ///
-    /// @param commands how many are done
+    /// @param commands the number of commands applied so far
     public StoreMetadata finishPart(long index, int commands) {
         StoreMetadata after = finish(index, before.term(), before.index());
         after.writePart(buffer, index, commands);
         return after;
     }
 
-    /// @param entry index of the entry
-    /// @param term of the last entry that is applied whole
-    /// @param index of that one
+    /// Adds the pending keys and the metadata to the batch, and returns the resulting state.
+    ///
+    /// @param entry the index of the entry being applied
+    /// @param term the term of the last fully applied entry
+    /// @param index the index of the last fully applied entry
     private StoreMetadata finish(long entry, long term, long index) {
         boolean outOfLine = overlay.emit(buffer, entry, links);
         Keyspaces keyspaces = before.keyspaces();

@@ -10,11 +10,15 @@ import io.lattice.statemachine.storage.DamagedStoreException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The stored form of a change: a head, and for a put the record that it made, see [RecordCodec]. The head is one byte of
-/// flags, the revision of the record that the change superseded (8 + 4 bytes, zero without the flag), the length of the user
-/// key (4), the user key; integers are big-endian.
+/// Encodes and decodes events: the stored history entries, one for each put or deletion. An event
+/// consists of a head and, for a put, the record that was written (see [RecordCodec]).
 ///
-/// With the superseded revision at hand compaction deletes by key without reading, and a watch finds the previous record.
+/// The head holds one byte of flags, the revision of the superseded record (8 + 4 bytes, zero if
+/// the flags say that there is none), the length of the user key (4 bytes), and the user key.
+/// Integers are big-endian.
+///
+/// The superseded revision lets compaction delete by key without reading, and lets a watch find the
+/// previous record.
 final class EventCodec {
     private static final byte DELETION = 1;
     private static final byte HAS_PREVIOUS = 2;
@@ -26,9 +30,9 @@ final class EventCodec {
 
     private EventCodec() {}
 
-    /// The head of a change of `key`.
+    /// Encodes the head of an event for a change of `key`.
     ///
-    /// @param previous the superseded record or its header, null if the key did not exist
+    /// @param previous the superseded record or its header, or null if the key did not exist
     static byte[] head(boolean deletion, byte @Nullable [] previous, byte[] key) {
         int keyBytes = key.length - PREFIX_BYTES;
         byte[] head = new byte[KEY_AT + keyBytes];
@@ -54,7 +58,7 @@ final class EventCodec {
         return (event[0] & HAS_PREVIOUS) != 0;
     }
 
-    /// Whether the superseded record has an entry in `versions`.
+    /// Returns whether the superseded record has an entry in the `versions` column family.
     static boolean isPreviousIndexed(byte[] event) {
         return (event[0] & PREVIOUS_INDEXED) != 0;
     }
@@ -67,12 +71,12 @@ final class EventCodec {
         return getInt(event, SUB_AT);
     }
 
-    /// Whether the beginning of an event goes to the end of its key.
+    /// Returns whether a prefix of an event is long enough to contain the whole key.
     static boolean hasKey(byte[] event) {
         return event.length >= KEY_AT + getInt(event, KEY_BYTES_AT);
     }
 
-    /// The `current` key of the changed key.
+    /// Returns the changed key as stored in the `current` column family.
     static byte[] key(int keyspace, byte[] event) {
         int keyBytes = getInt(event, KEY_BYTES_AT);
         byte[] key = new byte[PREFIX_BYTES + keyBytes];
@@ -81,9 +85,9 @@ final class EventCodec {
         return key;
     }
 
-    /// The record that a put made, by its header.
+    /// Returns the record that a put wrote, built from the given header and the event's value.
     ///
-    /// @param valueBytes how long the value has to be
+    /// @param valueBytes the expected length of the value
     static byte[] record(byte[] event, byte[] header, int valueBytes) {
         int valueAt = KEY_AT + getInt(event, KEY_BYTES_AT) + RecordCodec.HEADER_BYTES;
         if (event.length - valueAt != valueBytes) {
@@ -99,7 +103,7 @@ final class EventCodec {
         return record;
     }
 
-    /// The record that a put made; empty for a deletion.
+    /// Returns the record that a put wrote, or an empty array for a deletion.
     static byte[] record(byte[] event) {
         return Arrays.copyOfRange(event, KEY_AT + getInt(event, KEY_BYTES_AT), event.length);
     }

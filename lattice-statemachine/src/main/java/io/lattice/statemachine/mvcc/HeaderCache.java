@@ -3,13 +3,17 @@ package io.lattice.statemachine.mvcc;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The headers of keys that were changed lately, so that putting them again needs no read. Without values and in few arrays: small,
-/// and little for the collector to trace. Eight-way set-associative: a key has eight places, which give way in turn. A byte of
-/// each key's hash tells which of the eight are worth a look, so that a search touches one of them and not all.
+/// Caches the record headers (revisions, version and lease) of recently changed keys, so that
+/// another put of such a key needs no read from the store. It holds no values and uses few arrays,
+/// so it is small and cheap for the garbage collector to trace.
 ///
-/// Only speeds things up: what it doesn't know is read from the store. Owned by the apply thread.
+/// The cache is eight-way set-associative: a key can be in one of eight slots, which are evicted
+/// round-robin. Each slot has a one-byte tag from its key's hash, so a lookup usually compares one
+/// slot instead of all eight.
+///
+/// The cache is only an optimization; on a miss the store is read. The apply thread owns it.
 public final class HeaderCache {
-    /// What [#find] returns for a key that is known not to exist.
+    /// The result of [#find] for a key that is known not to exist.
     static final byte[] ABSENT = new byte[0];
 
     private static final int WAYS = Long.BYTES;
@@ -26,16 +30,21 @@ public final class HeaderCache {
     private static final int TAG_BITS = 7;
     private static final long TAKEN = 0x80;
 
-    /// Each set's eight places in one array, which is made when the first is taken: a small store needs few.
+    /// The eight slots of each set, in one array per set. An array is allocated on first use, so a
+    /// small store needs few of them.
     private final byte[][] sets;
 
-    /// A set's eight tags, the first way's lowest: 0 for an empty place, else a part of the key's hash.
+    /// The eight tags of each set, with the first slot in the lowest byte. A tag is 0 for an empty
+    /// slot, and otherwise contains part of the key's hash.
     private final long[] tags;
 
     private final byte[] nextWay;
     private final int setMask;
 
-    /// @param entries how many keys it holds, a power of two, at least 8; 128 bytes each
+    /// Creates an empty cache.
+    ///
+    /// @param entries the capacity in keys, a power of two and at least 8; each entry takes 128
+    ///     bytes
     public HeaderCache(int entries) {
         if (Integer.bitCount(entries) != 1 || entries < WAYS) {
             throw new IllegalArgumentException(
@@ -48,7 +57,7 @@ public final class HeaderCache {
         setMask = sets.length - 1;
     }
 
-    /// The header of the key's live record, [#ABSENT], or null if the cache doesn't know.
+    /// Returns the header of the key's live record, [#ABSENT] if there is none, or null on a miss.
     byte @Nullable [] find(byte[] key) {
         int hash = hashOf(key);
         int way = wayOf(key, hash);
@@ -62,14 +71,14 @@ public final class HeaderCache {
                 : ABSENT;
     }
 
-    /// Whether the cache knows that the key has no live record.
+    /// Returns whether the cache knows that the key has no live record.
     boolean isAbsent(byte[] key) {
         int hash = hashOf(key);
         int way = wayOf(key, hash);
         return way >= 0 && sets[setOf(hash)][way * SLOT_BYTES + STATE_AT] != LIVE;
     }
 
-    /// Notes the key's live record, or that there is none.
+    /// Caches the header of the key's live record, or the key's absence if `record` is null.
     void note(byte[] key, byte @Nullable [] record) {
         if (key.length > MAX_KEY_BYTES) {
             return;
@@ -96,18 +105,18 @@ public final class HeaderCache {
         System.arraycopy(key, 0, slots, slot + KEY_AT, key.length);
     }
 
-    /// Notes that a key is gone, if it is known at all: it isn't worth another one's place.
+    /// Marks a key as deleted if it is cached. An uncached key is not worth evicting another one.
     void forget(byte[] key) {
         if (key.length <= MAX_KEY_BYTES && wayOf(key, hashOf(key)) >= 0) {
             note(key, null);
         }
     }
 
-    /// The key's place in its set, -1 if it has none.
+    /// Returns the key's slot in its set, or -1 if the key is not cached.
     private int wayOf(byte[] key, int hash) {
         int set = setOf(hash);
-        // Bytes that are 0 after this have the tag. The test for them may also name a byte above
-        // one that is, never miss one.
+        // A zero byte in `differences` marks a matching tag. The zero-byte test never misses a
+        // match, but may falsely report a byte above one.
         long differences = tags[set] ^ (tagOf(hash) * LOW_BITS);
         long candidates = (differences - LOW_BITS) & ~differences & HIGH_BITS;
         while (candidates != 0) {

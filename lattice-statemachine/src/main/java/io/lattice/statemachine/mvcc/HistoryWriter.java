@@ -14,10 +14,12 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the history of a keyspace into a store that nobody serves yet, change by change in the order of revisions, as if the
-/// changes had been applied here. Changes may be missing that a compaction would have dropped. Memory is bounded by batches.
+/// Imports the MVCC history of one keyspace (one tenant's keys) into a store that is not serving
+/// yet, as a snapshot restore does. The caller passes the changes in revision order, and they are
+/// stored as if they had been applied here. Changes that a compaction would have removed may be
+/// missing. Writing in batches bounds the memory use.
 ///
-/// Owned by one thread. Nothing counts before [#finish].
+/// One thread owns a writer. The store is not valid until [#finish] has been called.
 public final class HistoryWriter {
     private static final int BATCH_BYTES = 4 << 20;
     private static final int BATCH_KEYS = 20_000;
@@ -27,7 +29,7 @@ public final class HistoryWriter {
     private final int keyspace;
     private final WriteBuffer buffer;
 
-    /// Keys that the batch changes. The store has them as they were before it.
+    /// The keys that the current batch changes. The store still holds their state before the batch.
     private final Map<ByteString, Touched> touched = new HashMap<>();
 
     private boolean outOfLine;
@@ -36,7 +38,7 @@ public final class HistoryWriter {
         private final byte[] key;
         private final long storedLease;
 
-        /// The record that lives, or its header; null if there is none.
+        /// The live record or its header, or null if there is none.
         private byte @Nullable [] live;
 
         Touched(byte[] key, byte @Nullable [] stored) {
@@ -46,16 +48,19 @@ public final class HistoryWriter {
         }
     }
 
-    /// @param store without anything of the keyspace
+    /// Creates a writer for one keyspace.
+    ///
+    /// @param store a store that holds no data of the keyspace
     public HistoryWriter(RocksStore store, int keyspace) {
         this.store = store;
         this.keyspace = keyspace;
         this.buffer = store.newBuffer();
     }
 
-    /// A key was put.
+    /// Adds a put to the history.
     ///
-    /// @param version how often since it was created; with 1 there was no such key before
+    /// @param version the number of puts since the key was created; 1 means that this put creates
+    ///     it
     public void put(
             Revision at,
             ByteString userKey,
@@ -70,7 +75,7 @@ public final class HistoryWriter {
         endFullBatch();
     }
 
-    /// A key was deleted.
+    /// Adds a deletion to the history.
     public void delete(Revision at, ByteString userKey) {
         Touched key = touch(userKey, false);
         write(at, key, RecordCodec.TOMBSTONE);
@@ -141,19 +146,21 @@ public final class HistoryWriter {
         touched.clear();
     }
 
-    /// Keeps a lease.
+    /// Stores a lease.
     ///
-    /// @param value its stored form
+    /// @param value the encoded lease record
     public void putLease(long lease, byte[] value) {
         buffer.put(Family.LEASES, KeyCodec.lease(keyspace, lease), value);
         endFullBatch();
     }
 
-    /// Writes what is left and the keyspace's counters, users and roles, and makes all durable. The store is then one that has applied the first entry of a
-    /// log, in a term before any leader's.
+    /// Writes the last batch and the keyspace's revisions, alarms, users and roles, then flushes
+    /// the store. The store's applied position is then log index 0 in term 0, which precedes the
+    /// term of any leader.
     ///
-    /// @param counters of the keyspace
-    /// @param droppedUpTo see [ReadView#droppedUpTo]; from there on the store drops by itself what the compact revision frees
+    /// @param counters the revisions, alarms, users and roles of the keyspace
+    /// @param droppedUpTo see [ReadView#droppedUpTo]; the store itself removes the freed history
+    ///     between this revision and the compact revision
     public void finish(Keyspace counters, long droppedUpTo) {
         endBatch();
         boolean hasUsers = counters.auth() != AuthState.EMPTY;

@@ -5,8 +5,12 @@ import io.lattice.statemachine.storage.KeyCodec;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that a request names, as an interval [lower, upper) of `current` keys, with etcd's reading of `range_end`:
-/// empty is the key alone, a single zero byte is everything from the key on, an end at or below the key is an empty range.
+/// The keys that an etcd request addresses: either a single key, or an interval from `lower`
+/// (inclusive) to `upper` (exclusive). The bounds are `current` keys, that is, keys of the column
+/// family of live records: the id of the keyspace (tenant) followed by the user key.
+///
+/// `range_end` is interpreted as in etcd. Empty means the key alone, and a single zero byte means
+/// all keys from the key on. An end at or below the key gives an empty range.
 public final class KeyRange {
     private static final byte[] NO_UPPER = new byte[0];
 
@@ -18,7 +22,7 @@ public final class KeyRange {
         this.upper = upper;
     }
 
-    /// The range of a request.
+    /// Returns the range for a request's `key` and `range_end`.
     public static KeyRange of(int keyspace, ByteString key, ByteString rangeEnd) {
         byte[] lower = KeyCodec.current(keyspace, key);
         if (rangeEnd.isEmpty()) {
@@ -30,42 +34,44 @@ public final class KeyRange {
         return new KeyRange(lower, KeyCodec.current(keyspace, rangeEnd));
     }
 
-    /// Every key of a keyspace.
+    /// Returns the range of all keys of a keyspace.
     public static KeyRange all(int keyspace) {
         return new KeyRange(KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace));
     }
 
-    /// One `current` key.
+    /// Returns the range that consists of one `current` key.
     static KeyRange single(byte[] key) {
         return new KeyRange(key, NO_UPPER);
     }
 
-    /// The `current` keys from `lower` to below `upper`.
+    /// Returns the range of `current` keys from `lower` (inclusive) to `upper` (exclusive).
     public static KeyRange between(byte[] lower, byte[] upper) {
         return new KeyRange(lower, upper);
     }
 
-    /// The rest of this range behind one of its keys.
+    /// Returns the part of this range that follows the given key, which must lie in the range.
     public KeyRange behind(byte[] key) {
         return new KeyRange(Arrays.copyOf(key, key.length + 1), upper);
     }
 
-    /// Whether it names one key rather than an interval.
+    /// Returns whether this is a single key rather than an interval.
     public boolean isSingle() {
         return upper.length == 0;
     }
 
-    /// Whether it can't hold any key: its end is not behind its beginning.
+    /// Returns whether this is an interval that cannot contain any key, because its end is not
+    /// after its start.
     public boolean isEmpty() {
         return !isSingle() && Arrays.compareUnsigned(lower, upper) >= 0;
     }
 
-    /// The key itself, or the first one that an interval may hold. Not to be modified.
+    /// Returns the single key, or the inclusive start of an interval. The caller must not modify
+    /// it.
     public byte[] lower() {
         return lower;
     }
 
-    /// The end of an interval. Not to be modified.
+    /// Returns the exclusive end of an interval. The caller must not modify it.
     public byte[] upper() {
         if (isSingle()) {
             throw new IllegalStateException("a single key has no upper bound");
@@ -73,7 +79,7 @@ public final class KeyRange {
         return upper;
     }
 
-    /// Whether a `current` key of the same keyspace is in it.
+    /// Returns whether the range contains a `current` key of the same keyspace.
     public boolean contains(byte[] key) {
         return isSingle()
                 ? Arrays.equals(lower, key)

@@ -2,27 +2,32 @@ package io.lattice.statemachine.mvcc;
 
 import org.jspecify.annotations.Nullable;
 
-/// Reads the keys of one keyspace at a revision. Callers check the revision first: below [#compactRevision()] the answer is
-/// undefined.
+/// Reads the keys of one keyspace (one tenant's keys) at a given revision. Keys are passed as
+/// `current` keys: the keyspace id followed by the user key. Results are records in the format of
+/// [RecordCodec].
+///
+/// Callers must validate the revision first. Below [#compactRevision()] the result is undefined.
 public interface KeyReader {
-    /// The keyspace read.
+    /// Returns the id of the keyspace that this reader reads.
     int keyspace();
 
-    /// The newest revision that this reader sees.
+    /// Returns the latest revision that this reader sees.
     long revision();
 
-    /// The oldest revision that can be read; -1 if the keyspace was never compacted.
+    /// Returns the oldest readable revision, or -1 if the keyspace was never compacted.
     long compactRevision();
 
-    /// The record of a `current` key at a main revision, or null if the key does not exist there.
+    /// Returns the record of a key at a main revision, or null if the key did not exist then.
     byte @Nullable [] get(byte[] key, long revision);
 
-    /// The newest record of a `current` key, of which only the header is needed: the value may be missing.
+    /// Returns the latest record of a key, or null, for a caller that needs only the header. The
+    /// value may be missing.
     default byte @Nullable [] header(byte[] key) {
         return get(key, revision());
     }
 
-    /// Hands the records that live at a main revision to the sink, in key order, until it has enough.
+    /// Passes the records that exist at a main revision to the sink in key order, until the sink
+    /// returns false.
     void scan(KeyRange range, long revision, Sink sink);
 
     /// Scans the newest records for a caller that needs only their headers: values may be missing.
@@ -30,13 +35,14 @@ public interface KeyReader {
         scan(range, revision(), sink);
     }
 
-    /// The exact number of keys that live at a main revision.
+    /// Returns the exact number of keys of a range that exist at a main revision.
     long count(KeyRange range, long revision);
 
     /// Receives the records of a scan in key order.
     @FunctionalInterface
     interface Sink {
-        /// Takes a `current` key and its record, both the sink's from then on, and says whether to go on.
+        /// Receives a `current` key and its record, and returns whether to continue the scan. The
+        /// sink owns both arrays afterwards.
         boolean accept(byte[] key, byte[] record);
     }
 }

@@ -1,15 +1,17 @@
 package io.lattice.statemachine.mvcc;
 
-/// Hears which keys go with which lease while a log entry is applied. Apply thread.
+/// Receives callbacks when a log entry attaches keys to leases or detaches them. The callbacks run
+/// on the apply thread.
 public interface LeaseLinks {
-    /// A command of the entry gave a key this lease. That may be taken back, or changed by a later command.
+    /// Reports that a command attached a key to a lease. The command may still be rolled back, and
+    /// a later command of the same entry may change the lease again.
     ///
-    /// @param key its `current` key
+    /// @param key the key as stored in the `current` column family
     void attached(long lease, byte[] key);
 
-    /// What the whole entry comes to for a key whose lease it changed.
+    /// Reports the net effect of the whole log entry on a key whose lease it changed.
     ///
-    /// @param before the lease of its live record before the entry, 0 if it had none or there was none
-    /// @param after likewise after the entry
+    /// @param before the key's lease before the entry, or 0 if it had none or did not exist
+    /// @param after the key's lease after the entry, or 0 if it has none or does not exist
     void moved(byte[] key, long before, long after);
 }

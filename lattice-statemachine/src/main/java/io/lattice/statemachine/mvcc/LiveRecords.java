@@ -7,22 +7,26 @@ import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/// How the live records lie in `current`. A large value lies out of line: the change that made the record has it too, and stays for
-/// as long as the record lives. So it is written once, and not again when tables are merged; who wants it looks twice.
+/// Reads and writes the latest record of each key in RocksDB's `current` column family.
 ///
-/// Such a record consists of its header, in which the highest bit of the version is set, and the length of the value (4 bytes).
+/// A large value is stored out of line: only in the history event of the put that wrote it. That
+/// event is kept as long as the record is live. The value is thus written once, and is not
+/// rewritten when RocksDB compacts `current`. Reading it takes a second lookup.
+///
+/// For such a record, `current` holds the header with the highest bit of the version set, followed
+/// by the length of the value (4 bytes).
 final class LiveRecords {
-    /// Shorter ones are found sooner beside their key.
+    /// Values of at least this size are stored out of line. Shorter ones are faster to read inline.
     static final int OUT_OF_LINE_BYTES = 32 << 10;
 
     private static final int STORED_BYTES = RecordCodec.HEADER_BYTES + Integer.BYTES;
 
     private LiveRecords() {}
 
-    /// Finds the value of a key, or null.
+    /// A point lookup in one column family of the store.
     @FunctionalInterface
     interface Lookup {
-        /// See [StoreReader#get].
+        /// Returns the value of a key, or null. See [StoreReader#get].
         byte @Nullable [] get(Family family, byte[] key);
     }
 
@@ -30,27 +34,28 @@ final class LiveRecords {
         return record.length - RecordCodec.HEADER_BYTES >= OUT_OF_LINE_BYTES;
     }
 
-    /// How many bytes of a record lie in `current`.
+    /// Returns the number of bytes that a record takes in `current`.
     static int storedBytes(byte[] record) {
         return isOutOfLine(record) ? STORED_BYTES : record.length;
     }
 
-    /// Writes a key's record, whose change is in `events`.
+    /// Writes a key's live record. The matching event must be written to `events` as well.
     ///
-    /// @return whether the value is so large that it lies out of line
+    /// @return whether the value is so large that it is stored out of line
     static boolean put(WriteBuffer buffer, byte[] key, byte[] record) {
         boolean outOfLine = isOutOfLine(record);
         buffer.put(Family.CURRENT, key, outOfLine ? RecordCodec.headerWithLength(record) : record);
         return outOfLine;
     }
 
-    /// A key's record; null if there is none.
+    /// Returns a key's live record, or null if there is none.
     static byte @Nullable [] get(Lookup store, byte[] key) {
         byte[] stored = store.get(Family.CURRENT, key);
         return stored == null ? null : whole(store, key, stored);
     }
 
-    /// The same, but of a record that is newer than a revision the value may be missing.
+    /// Returns a key's live record, or null. The value may be missing if the record is newer than
+    /// `revision`.
     static byte @Nullable [] get(StoreReader store, byte[] key, long revision) {
         byte[] stored = store.get(Family.CURRENT, key);
         return stored == null ? null : upTo(store, key, stored, revision);
@@ -62,7 +67,7 @@ final class LiveRecords {
                 : whole(store::get, key, stored);
     }
 
-    /// The header of a key's record; null if there is none.
+    /// Returns the header of a key's live record, or null if there is none.
     static byte @Nullable [] header(StoreReader store, byte[] key) {
         byte[] header = store.start(Family.CURRENT, key, RecordCodec.HEADER_BYTES);
         return header == null ? null : RecordCodec.unmarked(header);
@@ -82,18 +87,19 @@ final class LiveRecords {
         return EventCodec.record(event, RecordCodec.unmarked(stored), valueBytes);
     }
 
-    /// The record that a cursor is on. If it is newer than a revision, the value may be missing.
+    /// Returns the record at the cursor. The value may be missing if it is newer than `revision`.
     static byte[] get(StoreReader store, Cursor live, long revision) {
         byte[] stored = live.value();
         return RecordCodec.isMarked(stored) ? upTo(store, live.key(), stored, revision) : stored;
     }
 
-    /// The header of the record that a cursor is on.
+    /// Returns the header of the record at the cursor.
     static byte[] header(Cursor live) {
         return RecordCodec.unmarked(live.valueStart(RecordCodec.HEADER_BYTES));
     }
 
-    /// Bytes of the whole record that a cursor is on, once its header was taken.
+    /// Returns the full size in bytes of the record at the cursor. Its header must have been read
+    /// first.
     static int bytes(Cursor live) {
         int stored = live.valueBytes();
         if (stored == STORED_BYTES) {

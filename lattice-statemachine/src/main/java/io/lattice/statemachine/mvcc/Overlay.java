@@ -19,13 +19,17 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The state that a command within a log entry sees: the store, which stays as it was before the entry, under the keys that
-/// earlier commands of the same entry changed. Owned by the apply thread; lives for one entry.
+/// Gives the commands of one log entry a view of the keys that includes the entry's own unwritten
+/// changes. It lays the keys that earlier commands of the entry changed over the store, which keeps
+/// its previous state until the entry's batch is written. It also hides the keys of unfinished
+/// sweeps (large deletions that are written in steps).
+///
+/// The apply thread owns an overlay, which lives for one batch.
 final class Overlay {
     private static final byte[] NO_VALUE = new byte[0];
     private static final long HELD_BYTES_MAX = 16 << 20;
 
-    /// Keys that were looked at, of which each takes some hundred bytes of memory.
+    /// The limit on cached keys that were read. Each takes a few hundred bytes of memory.
     private static final int READ_KEYS_MAX = 50_000;
 
     private final StoreReader store;
@@ -39,6 +43,8 @@ final class Overlay {
     private long heldBytes;
     private int keysKept;
 
+    /// Creates an empty overlay.
+    ///
     /// @param before the state that the store holds
     Overlay(
             StoreReader store,
@@ -55,7 +61,7 @@ final class Overlay {
         this.counts = counts;
     }
 
-    /// The deletions that aren't written yet, as the entry's commands so far left them.
+    /// Returns the unfinished sweeps after the commands applied so far.
     Sweeps sweeps() {
         return sweeps;
     }
@@ -65,7 +71,8 @@ final class Overlay {
         visible = new VisibleKeys(store, after);
     }
 
-    /// Forgets what was only read if that is much: it can be read again. Between two commands only.
+    /// Evicts data that was only read if it takes much memory; it can be read again. Call this only
+    /// between commands.
     void makeRoom() {
         if (pending.size() - keysKept >= READ_KEYS_MAX || heldBytes >= HELD_BYTES_MAX) {
             pending.values().removeIf(known -> !known.isChanged());
@@ -75,7 +82,8 @@ final class Overlay {
         }
     }
 
-    /// The entry for a key; of the record in the store it may know only the header.
+    /// Returns the pending state of a key, loading it if needed. It may hold only the header of the
+    /// stored record.
     PendingKey touch(byte[] key) {
         PendingKey known = pending.get(key);
         if (known != null) {
@@ -85,9 +93,9 @@ final class Overlay {
         return touch(key, header == null ? StoredKeys.latestHeader(store, key) : header);
     }
 
-    /// The entry for a key whose record in the store the caller has just found.
+    /// Returns the pending state of a key whose stored record the caller has just read.
     ///
-    /// @param header null or empty if there is none
+    /// @param header the header of that record, or null or empty if there is none
     PendingKey touch(byte[] key, byte @Nullable [] header) {
         PendingKey known = pending.get(key);
         if (known != null) {
@@ -99,7 +107,8 @@ final class Overlay {
         return touched;
     }
 
-    /// Makes the entries for keys in ascending order, at least one: what has to be read of neighbours is read together.
+    /// Loads the pending state of several keys, reading adjacent ones with one cursor. The list
+    /// must be in ascending order and not empty.
     void touchAll(List<byte[]> keys) {
         try (AscendingLookups lookups =
                 new AscendingLookups(store, keys.getFirst(), keys.getLast())) {
@@ -112,12 +121,12 @@ final class Overlay {
         }
     }
 
-    /// The live record of a touched key, or its header; null if there is none.
+    /// Returns the live record of a loaded key or its header, or null if there is none.
     byte @Nullable [] header(PendingKey known) {
         return hidingPlace(known) < 0 ? known.live() : null;
     }
 
-    /// The place of the deletion that has still to come to a touched key's record in the store, or -1.
+    /// Returns the index of the sweep that has yet to remove a loaded key's stored record, or -1.
     int hidingPlace(PendingKey known) {
         byte[] stored = known.stored();
         return known.isChanged() || stored == null || sweeps.isEmpty()
@@ -125,7 +134,7 @@ final class Overlay {
                 : sweeps.hiding(known.key(), stored, VisibleKeys.LATEST);
     }
 
-    /// The live record of a touched key, whole.
+    /// Returns the live record of a loaded key including its value, or null if there is none.
     byte @Nullable [] live(PendingKey known) {
         byte[] live = header(known);
         return live != null && known.lacksLiveValue() ? storedWhole(known) : live;
@@ -149,7 +158,8 @@ final class Overlay {
         return record;
     }
 
-    /// Spares another read if there is room: a command may look at any number of keys.
+    /// Caches a record to save another read, within a memory limit: a command may read any number
+    /// of keys.
     private void hold(PendingKey known, byte[] record) {
         if (heldBytes < HELD_BYTES_MAX) {
             known.fillStored(record);
@@ -175,9 +185,11 @@ final class Overlay {
         return known.lacksStoredValue() ? storedWhole(known) : stored;
     }
 
-    /// Hands the records that live at a revision to the sink, in key order, until it has enough.
+    /// Passes the records that exist at a revision to the sink in key order, until it returns
+    /// false.
     ///
-    /// @param sizes as in [VisibleKeys#scan]: not null for headers only, and then for [VisibleKeys#LATEST] only
+    /// @param sizes as in [VisibleKeys#scan]: non-null requests headers only, which is allowed only
+    ///     for [VisibleKeys#LATEST]
     void scan(KeyRange range, long revision, @Nullable LongConsumer sizes, KeyReader.Sink sink) {
         if (range.isSingle()) {
             byte[] key = range.lower();
@@ -198,7 +210,7 @@ final class Overlay {
         }
     }
 
-    /// The number of keys of a range at a main revision.
+    /// Returns the number of keys of a range at a main revision.
     long count(KeyRange range, long revision) {
         if (range.isSingle()) {
             byte[] key = range.lower();
@@ -222,9 +234,9 @@ final class Overlay {
         return count;
     }
 
-    /// The keys that the entry has changed and that live, of a range or of a lease.
+    /// Returns the live keys of a range or of a lease that the entry has changed.
     ///
-    /// @param range null for those of a lease
+    /// @param range the range, or null to select the keys of `lease`
     List<PendingKey> changedLive(int keyspace, @Nullable KeyRange range, long lease) {
         List<PendingKey> found = new ArrayList<>();
         for (PendingKey one : within(range != null ? range : KeyRange.all(keyspace))) {
@@ -236,9 +248,10 @@ final class Overlay {
         return found;
     }
 
-    /// How many keys go with a lease.
+    /// Returns the number of keys attached to a lease.
     ///
-    /// @param stored how many the store has, deleted ones that are left included
+    /// @param stored the number of keys stored for the lease, including those that a sweep has yet
+    ///     to remove
     int countAttached(int keyspace, long lease, int stored) {
         int count = changedLive(keyspace, null, lease).size();
         if (sweeps.concern(keyspace)) {
@@ -262,10 +275,11 @@ final class Overlay {
         return count;
     }
 
-    /// The keys that go with a lease, in their order; null if they take more than `bytesMax`.
+    /// Returns the keys attached to a lease in key order, or null if they take more than
+    /// `bytesMax`.
     @Nullable Collection<byte[]> attached(int keyspace, long lease, int stored, long bytesMax) {
         List<PendingKey> changed = changedLive(keyspace, null, lease);
-        // What is in the store is in order already.
+        // The stored keys are already sorted.
         Collection<byte[]> keys =
                 changed.isEmpty() ? new ArrayList<>() : new TreeSet<>(Arrays::compareUnsigned);
         changed.forEach(one -> keys.add(one.key()));
@@ -293,19 +307,20 @@ final class Overlay {
                 });
     }
 
-    /// How many of the keys that the store has for a lease live, at most `max`.
+    /// Returns how many of the keys stored for a lease are live, capped at `max`.
     ///
-    /// @param left the deletions that aren't written yet
+    /// @param left the unfinished sweeps
     int countStored(Sweeps left, int keyspace, long lease, int stored, int max) {
         int[] count = {0};
         new VisibleKeys(store, left).scanAttached(keyspace, lease, stored, _ -> ++count[0] < max);
         return count[0];
     }
 
-    /// Adds the net change of every touched key's live record to the batch, in key order, and of the lease that it goes with.
+    /// Adds the net change of every changed key to the batch in key order: its live record and its
+    /// lease attachment.
     ///
-    /// @param index of the log entry
-    /// @return whether values were written out of line
+    /// @param index the index of the log entry
+    /// @return whether any value was stored out of line (see [LiveRecords])
     boolean emit(WriteBuffer buffer, long index, LeaseLinks links) {
         boolean outOfLine = false;
         for (PendingKey changed : pending.values()) {
@@ -320,7 +335,8 @@ final class Overlay {
             } else {
                 buffer.delete(Family.CURRENT, changed.key());
             }
-            // What a deletion has still to come to counts: it is in the store.
+            // A record that a sweep has yet to remove is included in the counts, because it is
+            // still stored.
             if (changed.stored() == null && live != null) {
                 counts.created(changed.key(), LiveRecords.storedBytes(live));
             } else if (changed.stored() != null && live == null) {
@@ -354,7 +370,8 @@ final class Overlay {
         return pending.subMap(range.lower(), true, range.upper(), false).values();
     }
 
-    /// Weaves the pending keys of a range into the store's records: a pending key replaces the stored one.
+    /// Merges the overlay's pending keys into a range scan of the store. A pending key replaces the
+    /// stored record of the same key.
     private final class Merger implements KeyReader.Sink {
         private final long revision;
         private final boolean headersOnly;

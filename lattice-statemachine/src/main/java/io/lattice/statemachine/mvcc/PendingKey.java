@@ -4,11 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A key that the log entry being applied has looked at or changed: its live record before the entry, its live record now,
-/// and what came and went in between. Of the record before the entry often only the header is known, which is enough to
-/// supersede it.
+/// The state of one key that the log entry being applied has read or changed. It holds the key's
+/// record before the entry, its current record, and the intermediate versions and tombstones that
+/// the entry created.
+///
+/// Often only the header of the record before the entry is loaded (revisions, version and lease,
+/// but no value). That is enough to supersede it.
 final class PendingKey {
-    /// A record that was superseded within the entry, or a tombstone.
+    /// An intermediate version of the key: a record that was superseded within the log entry, or a
+    /// tombstone.
     private static final class Past {
         private final long main;
         private final byte[] record;
@@ -19,7 +23,7 @@ final class PendingKey {
         }
     }
 
-    /// How a key was before a change, for taking it back.
+    /// The state of a key before a change, saved so that an aborted transaction can roll it back.
     static final class Undo {
         private final PendingKey key;
         private final boolean changed;
@@ -49,7 +53,9 @@ final class PendingKey {
     private byte @Nullable [] made;
     private List<Past> past = List.of();
 
-    /// @param stored the header of the live record in the store; null if there is none
+    /// Creates the state of an unchanged key.
+    ///
+    /// @param stored the header of the live record in the store, or null if there is none
     PendingKey(byte[] key, byte @Nullable [] stored) {
         this.key = key;
         this.stored = stored;
@@ -60,23 +66,23 @@ final class PendingKey {
         return key;
     }
 
-    /// Whether only the header of the record in the store is known.
+    /// Returns whether only the header of the stored record is loaded.
     boolean lacksStoredValue() {
         return !storedWithValue;
     }
 
-    /// Whether only the header of the live record is known.
+    /// Returns whether only the header of the live record is loaded.
     boolean lacksLiveValue() {
         return !storedWithValue && !changed;
     }
 
-    /// Replaces the header of the record in the store by the whole record.
+    /// Replaces the header of the stored record with the full record.
     void fillStored(byte[] record) {
         stored = record;
         storedWithValue = true;
     }
 
-    /// Keeps no more than the header of the record in the store.
+    /// Releases the value of the stored record and keeps only its header.
     void dropStoredValue() {
         if (stored != null && storedWithValue) {
             stored = RecordCodec.headerOf(stored);
@@ -84,12 +90,12 @@ final class PendingKey {
         }
     }
 
-    /// The record in the store, as before the entry, or its header.
+    /// Returns the stored record from before the entry, or its header.
     byte @Nullable [] stored() {
         return stored;
     }
 
-    /// The live record after what the entry did so far, or its header.
+    /// Returns the live record after the entry's changes so far, or its header.
     byte @Nullable [] live() {
         return changed ? made : stored;
     }
@@ -110,13 +116,13 @@ final class PendingKey {
         changed = true;
     }
 
-    /// The way back to how the key is now.
+    /// Returns an action that restores the key to its current state.
     Undo undo() {
         return new Undo(this);
     }
 
-    /// The newest thing at or before a revision that the entry itself made: a record, the empty tombstone, or null if the
-    /// answer lies in the store.
+    /// Returns the latest record or tombstone (an empty array) that the entry itself wrote at or
+    /// before a revision. Returns null if there is none, in which case the store must be read.
     byte @Nullable [] madeAt(long revision) {
         if (made != null && RecordCodec.modRevision(made) <= revision) {
             return made;

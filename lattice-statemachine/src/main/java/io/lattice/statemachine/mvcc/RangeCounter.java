@@ -12,25 +12,30 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Counts the keys of ranges of one keyspace. It looks only at what a range has of its first and of its last block; the counts
-/// of the blocks between are known.
+/// Counts the keys in ranges of one keyspace (one tenant's keys). It uses a [CountTree], which
+/// holds the key count of each block of adjacent keys. Only the parts of the range in its first and
+/// last block have to be scanned.
 ///
-/// For an older revision the newest counts are taken back along the changes since, once: they are kept, since the next page of
-/// a list asks for the same revision. While the blocks aren't counted yet, and for a range with few keys, the keys themselves
-/// are counted.
+/// For an older revision, it derives a tree from the latest one by undoing the changes since that
+/// revision. It caches that tree, because the next page of a paginated list requests the same
+/// revision. It scans the keys directly while the initial count is still running, and for a range
+/// with few keys.
 final class RangeCounter {
-    /// So many keys at least are looked at before the counts of an older revision are made.
+    /// At least this many keys are scanned before a tree for an older revision is built.
     private static final int SCANNED_MIN = 1_000;
 
-    /// Beyond so many revisions and keys to be deleted the keys are counted, as that takes less than going through the changes.
+    /// The limit on revisions to undo plus keys that sweeps (large deletions that are written in
+    /// steps) have yet to remove. Beyond it, scanning the keys is cheaper than replaying the
+    /// changes.
     private static final long CHANGES_MAX = 4_000_000;
 
-    /// One key more for so many changes since: then it takes longer to make the counts, and other pages may want them.
+    /// One key is scanned per this many changes before a tree is built. More changes make the tree
+    /// more expensive to build, but later pages may reuse it.
     private static final int CHANGES_PER_KEY = 64;
 
     private static final int CROWDED_KEYS = 8 * CountTree.BLOCK_KEYS;
 
-    /// Enough of most changes to have the key in it.
+    /// The number of bytes to read of each event. For most events this includes the whole key.
     private static final int CHANGE_HEAD_BYTES = 256;
 
     private final StoreReader store;
@@ -39,9 +44,11 @@ final class RangeCounter {
     private final VisibleKeys visible;
     private final EntryCounts counts;
 
-    /// @param keyspace as it is in the store
-    /// @param sweeps the deletions whose keys don't count, though the store may have them
-    /// @param counts those of all records that the store has
+    /// Creates a counter for one keyspace.
+    ///
+    /// @param keyspace the state of the keyspace in the store
+    /// @param sweeps the unfinished sweeps, whose keys are excluded even if they are still stored
+    /// @param counts the counts of all records in the store
     RangeCounter(StoreReader store, Keyspace keyspace, Sweeps sweeps, EntryCounts counts) {
         this.store = store;
         this.keyspace = keyspace;
@@ -50,26 +57,27 @@ final class RangeCounter {
         this.counts = counts;
     }
 
-    /// The exact number of keys of an interval that live at a main revision.
+    /// Returns the exact number of keys of an interval that exist at a main revision.
     long count(KeyRange range, long revision) {
         if (range.isEmpty()) {
             return 0;
         }
-        // With keys of revoked leases among the others, the counts without them are worth being
-        // kept.
+        // Keys of revoked leases are scattered among the others, so a tree without them is worth
+        // caching.
         return revision >= keyspace.revision() && !sweeps.concernLeases(keyspace.id())
                 ? countNewest(range, revision)
                 : countAt(range, Math.min(revision, keyspace.revision()));
     }
 
-    /// How many keys of an interval the store's newest records show, without those deleted up to a revision.
+    /// Returns the number of live records stored for an interval, excluding those that sweeps have
+    /// deleted up to a revision.
     ///
-    /// @param revision not below that of the keyspace
+    /// @param revision a revision that is not below that of the keyspace
     long countNewest(KeyRange range, long revision) {
         return visible.count(range, revision, this::countStored);
     }
 
-    /// How many records the store has, those that are still to be deleted included.
+    /// Returns the number of stored records, including those that a sweep has yet to remove.
     private long countStored(KeyRange range) {
         CountTree newest = counts.tree();
         if (newest == null || range.isEmpty()) {
@@ -104,7 +112,7 @@ final class RangeCounter {
                 (lower, upper) -> scan(KeyRange.between(lower, upper), at, Long.MAX_VALUE));
     }
 
-    /// Counts one by one, until there are enough.
+    /// Counts keys one by one, and stops at `enough`.
     private long scan(KeyRange range, long revision, long enough) {
         long[] found = {0};
         scanKeys(range, revision, (key, header) -> ++found[0] < enough);
@@ -116,7 +124,8 @@ final class RangeCounter {
         var _ = visible.scan(range, at, _ -> {}, sink);
     }
 
-    /// The counts at an older revision, of this keyspace only: all changes since are still there, whatever was compacted.
+    /// Builds the counts at an older revision, valid for this keyspace only. All events after that
+    /// revision are still stored, regardless of compaction.
     private CountTree takenBack(CountTree newest, long revision) {
         int id = keyspace.id();
         CountTree then = newest;
@@ -142,7 +151,8 @@ final class RangeCounter {
         return then;
     }
 
-    /// Without the records that a deletion has still to come to. Of keys that were deleted early there are none.
+    /// Subtracts the records that a sweep has yet to remove. Keys that were deleted early (see
+    /// [Sweeps]) have no such record.
     private CountTree withoutLeft(CountTree then, int place) {
         CountTree[] tree = {then};
         CountTree.Block[] block = {then.block(KeyCodec.keyspaceStart(keyspace.id()))};
@@ -162,7 +172,8 @@ final class RangeCounter {
         return tree[0].plus(block[0].from(), -left[0]);
     }
 
-    /// With the block of a key divided, if it had many more keys at the revision than it has now.
+    /// Splits the block that contains a key, if the block had many more keys at the revision than
+    /// it has in the latest state.
     private CountTree divided(CountTree then, byte[] key, long revision) {
         CountTree.Block block = then.block(key);
         if (block.keys() <= CROWDED_KEYS) {

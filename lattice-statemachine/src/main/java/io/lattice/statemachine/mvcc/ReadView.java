@@ -24,9 +24,12 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The whole store as of one applied log entry: counters and a snapshot of the data that belong together. Made once per entry
-/// and shared by all its readers. Whoever got it from the store closes it exactly once, soon: it keeps old data from being
-/// dropped. Any thread.
+/// A consistent, read-only view of the whole store as of one applied log entry. It pairs a RocksDB
+/// snapshot with the matching metadata, such as the revision of each keyspace (one tenant's keys).
+///
+/// One view is created per entry and is shared by all readers through reference counting. A caller
+/// that obtains a view must close it exactly once, and promptly, because an open view keeps old
+/// data from being removed. Any thread may use a view.
 public final class ReadView implements AutoCloseable {
     private static final byte[] BEGINNING = new byte[0];
 
@@ -35,8 +38,8 @@ public final class ReadView implements AutoCloseable {
     private final StoreMetadata state;
     private final EntryCounts counts;
 
-    /// Binds a state and the counts of its keys to the snapshot taken right after it was written; takes over the snapshot's first
-    /// reference.
+    /// Creates a view from a state, its key counts, and the snapshot taken right after the state
+    /// was written. The view takes over the snapshot's initial reference.
     public ReadView(
             StoreSnapshot snapshot, RecordCache records, StoreMetadata state, EntryCounts counts) {
         this.snapshot = snapshot;
@@ -45,104 +48,111 @@ public final class ReadView implements AutoCloseable {
         this.counts = counts;
     }
 
-    /// Takes a reference for one more reader, unless the view is already gone.
+    /// Acquires a reference for another reader. Returns false if the view has already been
+    /// released.
     public boolean tryAcquire() {
         return snapshot.tryAcquire();
     }
 
-    /// Gives the reference back.
+    /// Releases one reference.
     @Override
     public void close() {
         snapshot.release();
     }
 
-    /// Index of the last log entry whose effect is seen here, -1 if none.
+    /// Returns the index of the last log entry that this view reflects, or -1 if there is none.
     public long appliedIndex() {
         return state.index();
     }
 
-    /// Term of that entry.
+    /// Returns the term of the last log entry that this view reflects.
     public long appliedTerm() {
         return state.term();
     }
 
-    /// The newest revision of a keyspace.
+    /// Returns the latest revision of a keyspace.
     public long revision(int keyspace) {
         return state.keyspaces().get(keyspace).revision();
     }
 
-    /// The compact revision of a keyspace, -1 if it was never compacted.
+    /// Returns the compact revision of a keyspace, or -1 if it was never compacted.
     public long compactRevision(int keyspace) {
         return state.keyspaces().get(keyspace).compactRevision();
     }
 
-    /// The alarms of a keyspace that stand.
+    /// Returns the active alarms of a keyspace.
     public List<AlarmMember> alarms(int keyspace) {
         return state.keyspaces().get(keyspace).alarms();
     }
 
-    /// The counters, alarms, users and roles of all keyspaces. Needs no reference to the view.
+    /// Returns the revisions, alarms, users and roles of all keyspaces. The caller does not need to
+    /// hold a reference to the view.
     public Keyspaces keyspaces() {
         return state.keyspaces();
     }
 
-    /// The users and roles of a keyspace.
+    /// Returns the users and roles of a keyspace.
     public AuthState auth(int keyspace) {
         return state.keyspaces().get(keyspace).auth();
     }
 
-    /// What the members published about themselves, by node id.
+    /// Returns the attributes that members have published, by node id.
     public Map<String, PublishMember> members() {
         return state.members();
     }
 
-    /// Who the members are, once they were changed.
+    /// Returns the replicated member list, which is empty until the first membership change.
     public AgreedMembers agreedMembers() {
         return state.agreedMembers();
     }
 
-    /// What all members understand, see [io.lattice.statemachine.keyspace.FeatureLevel].
+    /// Returns the feature level that all members support. See
+    /// [io.lattice.statemachine.keyspace.FeatureLevel].
     public int featureLevel() {
         return state.featureLevel();
     }
 
-    /// The time by which leases expire.
+    /// Returns the clock by which leases expire.
     public LeaseClock leaseClock() {
         return state.leaseClock();
     }
 
-    /// Whether deletions are still to be written, which ticks to come do.
+    /// Returns whether any sweep (a large deletion that is written in steps) is unfinished. Later
+    /// ticks of the lease clock drive the remaining steps.
     public boolean isSweeping() {
         return !state.sweeps().isEmpty();
     }
 
-    /// Whether counting many keys takes no longer than counting few; not so for a while after a start with many.
+    /// Returns whether the in-memory key counts are ready, so that counting many keys is as fast as
+    /// counting few. This is false for a while after a store with many keys is opened.
     public boolean knowsCounts() {
         return counts.tree() != null;
     }
 
-    /// How many deletions of many keys are still being written.
+    /// Returns the number of unfinished sweeps.
     public int sweeps() {
         return state.sweeps().all().size();
     }
 
-    /// What is stored, for families that this package has no form for. Good for as long as the view.
+    /// Returns raw access to the snapshot, for column families that this package does not decode.
+    /// It is valid as long as the view is open.
     public StoreReader stored() {
         return snapshot;
     }
 
-    /// A reader of one keyspace, good for as long as the view.
+    /// Returns a reader for one keyspace. It is valid as long as the view is open.
     public KeyReader keyspace(int keyspace) {
         return new KeyspaceReader(state.keyspaces().get(keyspace));
     }
 
-    /// The same for threads that may not wait for a disk, for newest records of single keys. It throws [NotInMemoryException]
-    /// where it would have to read one, and for everything else.
+    /// Returns a reader for threads that must not block on disk I/O. It reads only the latest
+    /// record of single keys. It throws [NotInMemoryException] if a read needs the disk, and for
+    /// all other kinds of reads.
     public KeyReader keyspaceInMemory(int keyspace) {
         return new InMemoryReader(state.keyspaces().get(keyspace));
     }
 
-    /// Like [KeyReader#scan], but drives nothing out of the block cache.
+    /// Scans like [KeyReader#scan], but evicts nothing from RocksDB's block cache.
     public void passKeys(KeyRange range, long revision, KeyReader.Sink sink) {
         boolean latest = revision >= revision(KeyCodec.keyspaceOf(range.lower()));
         try (PassingReader reader = snapshot.passing()) {
@@ -152,9 +162,10 @@ public final class ReadView implements AutoCloseable {
         }
     }
 
-    /// Hands the changes of a keyspace with `fromMain` <= main revision <= `toMain` to the sink, in revision order, until it has
-    /// enough. Of what a compaction freed, those are missing that the store has dropped by now, see [#droppedUpTo]. The stored
-    /// changes don't go into the block cache.
+    /// Passes a keyspace's changes from `fromMain` to `toMain` (both inclusive) to the sink in
+    /// revision order, until the sink returns false. Compacted changes are missing if the store has
+    /// already removed them; see [#droppedUpTo]. The scan does not add the events to the block
+    /// cache.
     public void passChanges(int keyspace, long fromMain, long toMain, ChangeSink sink) {
         byte[] lower = KeyCodec.event(keyspace, fromMain, 0);
         byte[] upper = KeyCodec.event(keyspace, toMain + 1, 0);
@@ -175,19 +186,21 @@ public final class ReadView implements AutoCloseable {
         }
     }
 
-    /// The revision up to which all that a compaction freed is gone from the store, -1 if there is none.
+    /// Returns the revision up to which all history freed by compaction has been removed from the
+    /// store, or -1 if there is none.
     public long droppedUpTo(int keyspace) {
         byte[] mark = snapshot.get(Family.META, KeyCodec.compacted(keyspace));
         if (mark == null) {
             return Revision.NEVER_COMPACTED;
         }
         long main = KeyCodec.getLong(mark, 0);
-        // At the mark of one that is under way some may be left.
+        // While a compaction is in progress, some events at the marked revision may remain.
         return main == compactRevision(keyspace) ? main : main - 1;
     }
 
-    /// Hands the changes of a keyspace with `fromMain` <= main revision <= `toMain` to the sink, in revision order, until it has
-    /// enough. Changes below the compact revision may be missing.
+    /// Passes a keyspace's changes from `fromMain` to `toMain` (both inclusive) to the sink in
+    /// revision order, until the sink returns false. Changes below the compact revision may be
+    /// missing.
     public void scanHistory(int keyspace, long fromMain, long toMain, Predicate<Change> sink) {
         byte[] lower = KeyCodec.event(keyspace, fromMain, 0);
         byte[] upper = KeyCodec.event(keyspace, toMain + 1, 0);
@@ -203,10 +216,11 @@ public final class ReadView implements AutoCloseable {
         }
     }
 
-    /// Like [#scanHistory] for the changes of one main revision, in parts.
+    /// Scans the changes of one main revision like [#scanHistory], starting at a sub-revision so
+    /// that a large revision can be read in parts.
     ///
-    /// @param fromSub the first sub-revision of interest
-    /// @param behind key of the change before that; empty if there is none
+    /// @param fromSub the first sub-revision to return
+    /// @param behind the key of the change before `fromSub`, or empty if there is none
     public void scanRevision(
             int keyspace, long main, int fromSub, byte[] behind, RevisionSink sink) {
         byte[] lower = KeyCodec.event(keyspace, main, fromSub);
@@ -226,23 +240,25 @@ public final class ReadView implements AutoCloseable {
     /// Receives the changes of one main revision.
     @FunctionalInterface
     public interface RevisionSink {
-        /// Takes a change with its sub-revision, and says whether to go on.
+        /// Receives a change with its sub-revision, and returns whether to continue.
         boolean accept(int sub, Change change);
     }
 
-    /// Takes what is there for a revision, and says whether to go on.
+    /// Receives the stored event or the deleted key at one revision, and returns whether to
+    /// continue.
     @FunctionalInterface
     private interface AtRevision {
         boolean accept(long main, int sub, byte[] found);
     }
 
-    /// All events in their order.
+    /// Scans all events in revision order, including the deletions that sweeps have yet to write.
     ///
-    /// @param events on the first of interest that is stored, bounded behind `toMain`
-    /// @param from the first revision of interest
-    /// @param behind key of the change before that, if its main revision is begun; otherwise empty
-    /// @param stored takes those that are stored
-    /// @param toCome takes the keys whose deletion is still to be written
+    /// @param events a cursor on the first stored event to return, bounded after `toMain`
+    /// @param from the first revision to return
+    /// @param behind the key of the preceding change if `from` is in the middle of a main revision,
+    ///     otherwise empty
+    /// @param stored receives the stored events
+    /// @param toCome receives the keys whose deletion has not been written yet
     private void scanEvents(
             Cursor events,
             int keyspace,
@@ -279,7 +295,7 @@ public final class ReadView implements AutoCloseable {
         var _ = scanStored(events, new Revision(Long.MAX_VALUE, 0), stored);
     }
 
-    /// Goes on to a revision; false if the sink had enough.
+    /// Scans the stored events before revision `to`. Returns false if the sink stopped the scan.
     private static boolean scanStored(Cursor events, Revision to, AtRevision stored) {
         while (events.valid()) {
             byte[] at = events.key();
@@ -289,7 +305,7 @@ public final class ReadView implements AutoCloseable {
                 return true;
             }
             if (sub >= Sweeps.EARLY_SUB) {
-                // Was told in its place.
+                // An early deletion was already reported at its final sub-revision.
                 events.seek(KeyCodec.event(KeyCodec.keyspaceOf(at), main + 1, 0));
                 continue;
             }
@@ -301,8 +317,8 @@ public final class ReadView implements AutoCloseable {
         return true;
     }
 
-    /// The record that the key of a change had at the main revision before it, null if it did not exist there or if that
-    /// revision is compacted.
+    /// Returns the record that the changed key had at the main revision before the change. Returns
+    /// null if the key did not exist then, or if that revision is compacted.
     public byte @Nullable [] recordBefore(Change change) {
         int keyspace = change.keyspace();
         if (change.isCreation() || change.revision() - 1 < compactRevision(keyspace)) {
@@ -321,8 +337,8 @@ public final class ReadView implements AutoCloseable {
     /// Receives the changes of a scan in revision order.
     @FunctionalInterface
     public interface ChangeSink {
-        /// Takes a change: its `current` key and the record that it made, of which [RecordCodec#isTombstone(byte[])] tells a
-        /// deletion. Says whether to go on.
+        /// Receives a change and returns whether to continue. The key is the keyspace id followed
+        /// by the user key. For a deletion, the record satisfies [RecordCodec#isTombstone(byte[])].
         boolean accept(Revision revision, byte[] key, byte[] record);
     }
 
@@ -378,7 +394,7 @@ public final class ReadView implements AutoCloseable {
 
         @Override
         public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
-            // What is stored is enough for the newest revision.
+            // For the latest revision, the live records suffice and no history is read.
             long at = revision >= keyspace.revision() ? VisibleKeys.LATEST : revision;
             var _ = visible.scan(range, at, null, sink);
         }
@@ -398,7 +414,8 @@ public final class ReadView implements AutoCloseable {
         }
     }
 
-    /// See [#keyspaceInMemory].
+    /// A reader that serves only latest-revision lookups of single keys that need no disk I/O. See
+    /// [#keyspaceInMemory].
     private final class InMemoryReader extends KeyspaceReader {
         InMemoryReader(Keyspace keyspace) {
             super(keyspace);

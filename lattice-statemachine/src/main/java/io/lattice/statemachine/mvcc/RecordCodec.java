@@ -12,13 +12,17 @@ import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.keyspace.Revision;
 import java.util.Arrays;
 
-/// The stored form of one version of a key, big-endian: create revision (8), modification revision (8) and its
-/// sub-revision (4), version (8), lease (8), then the value. A tombstone is an empty array. A header is a record without its
-/// value, and answers all questions but those for the value.
+/// Encodes and decodes records. A record is the stored form of one version of a key. Its fields are
+/// big-endian, with sizes in bytes: create revision (8), modification revision (8), sub-revision of
+/// the modification (4), version (8) and lease (8), followed by the value.
 ///
-/// A record is never changed once made, so messages may wrap its bytes instead of copying them.
+/// A header is a record without its value, and supports every accessor that does not need the
+/// value. A tombstone is an empty array.
+///
+/// A record is never modified after it is created, so protobuf messages may wrap its bytes instead
+/// of copying them.
 public final class RecordCodec {
-    /// How many bytes come before the value.
+    /// The number of bytes before the value.
     static final int HEADER_BYTES = 36;
 
     static final byte[] TOMBSTONE = new byte[0];
@@ -30,12 +34,12 @@ public final class RecordCodec {
     private static final int LEASE_AT = 28;
     private static final int VALUE_AT = HEADER_BYTES;
 
-    /// In the first byte of the version.
+    /// The bit in the first byte of the version that marks an out-of-line value.
     private static final byte MARK = Byte.MIN_VALUE;
 
     private RecordCodec() {}
 
-    /// A record.
+    /// Encodes a record.
     public static byte[] encode(
             long create, Revision modified, long version, long lease, ByteString value) {
         byte[] record = header(value.size(), create, modified, version, lease);
@@ -43,7 +47,7 @@ public final class RecordCodec {
         return record;
     }
 
-    /// A record with the value of another one.
+    /// Encodes a record that has the value of another record.
     public static byte[] encodeWithValueOf(
             byte[] other, long create, Revision modified, long version, long lease) {
         byte[] record = header(other.length - VALUE_AT, create, modified, version, lease);
@@ -62,42 +66,43 @@ public final class RecordCodec {
         return record;
     }
 
-    /// Whether a change's record marks a deletion.
+    /// Returns whether a record is a tombstone, which marks a deletion.
     public static boolean isTombstone(byte[] record) {
         return record.length == 0;
     }
 
-    /// The main revision at which the key was created.
+    /// Returns the main revision at which the key was created.
     public static long createRevision(byte[] record) {
         return getLong(record, CREATE_AT);
     }
 
-    /// The main revision of this version.
+    /// Returns the main revision at which this version was written.
     public static long modRevision(byte[] record) {
         return getLong(record, MAIN_AT);
     }
 
-    /// The sub-revision of this version.
+    /// Returns the sub-revision at which this version was written.
     public static int modSub(byte[] record) {
         return getInt(record, SUB_AT);
     }
 
-    /// How often the key was put since its creation.
+    /// Returns the number of puts of the key since its creation.
     public static long version(byte[] record) {
         return getLong(record, VERSION_AT);
     }
 
-    /// The attached lease, 0 for none.
+    /// Returns the id of the attached lease, or 0 if there is none.
     public static long lease(byte[] record) {
         return getLong(record, LEASE_AT);
     }
 
-    /// A record without its value, for those who keep it and need no value.
+    /// Returns a record without its value, for callers that retain it and do not need the value.
     public static byte[] headerOf(byte[] record) {
         return record.length == HEADER_BYTES ? record : Arrays.copyOf(record, HEADER_BYTES);
     }
 
-    /// The header of a record with a mark, and the length of the value behind it.
+    /// Returns a record's header with the out-of-line mark set, followed by the length of the
+    /// value.
     static byte[] headerWithLength(byte[] record) {
         byte[] marked = Arrays.copyOf(record, HEADER_BYTES + Integer.BYTES);
         marked[VERSION_AT] |= MARK;
@@ -105,35 +110,36 @@ public final class RecordCodec {
         return marked;
     }
 
-    /// Whether it is one by [#headerWithLength].
+    /// Returns whether a stored record was produced by [#headerWithLength].
     static boolean isMarked(byte[] record) {
         return record[VERSION_AT] < 0;
     }
 
-    /// The same header without a mark, which is taken away.
+    /// Clears the out-of-line mark in place and returns the same array.
     static byte[] unmarked(byte[] header) {
         header[VERSION_AT] &= ~MARK;
         return header;
     }
 
-    /// The value, sharing the record's bytes.
+    /// Returns the value without copying its bytes.
     public static ByteString value(byte[] record) {
         return record.length == VALUE_AT
                 ? ByteString.EMPTY
                 : UnsafeByteOperations.unsafeWrap(record, VALUE_AT, record.length - VALUE_AT);
     }
 
-    /// The order of two records by value, bytes unsigned.
+    /// Compares the values of two records as unsigned bytes.
     public static int compareValues(byte[] left, byte[] right) {
         return Arrays.compareUnsigned(left, VALUE_AT, left.length, right, VALUE_AT, right.length);
     }
 
-    /// The user key in a `current` key, sharing its bytes.
+    /// Returns the user key of a stored key by skipping the keyspace (tenant) id. No bytes are
+    /// copied.
     public static ByteString userKey(byte[] key) {
         return UnsafeByteOperations.unsafeWrap(key, PREFIX_BYTES, key.length - PREFIX_BYTES);
     }
 
-    /// The wire form of a record.
+    /// Converts a stored key and its record to etcd's `KeyValue` message.
     public static KeyValue toKeyValue(byte[] key, byte[] record) {
         return KeyValue.newBuilder()
                 .setKey(userKey(key))

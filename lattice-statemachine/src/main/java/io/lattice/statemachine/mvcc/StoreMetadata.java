@@ -26,18 +26,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What the store knows about itself at one applied position: counters and members. Immutable, and the same on every replica
-/// at the same position.
+/// The store's metadata as of one applied log entry: the log position, the state of each keyspace
+/// (one tenant's data), the members, and other bookkeeping. It is immutable, and identical on every
+/// replica at the same position.
 ///
-/// @param term term of the last applied log entry, 0 if none
-/// @param index index of the last applied log entry, -1 if none
-/// @param keyspaces counters of all keyspaces
-/// @param members what members published about themselves, by node id
-/// @param leaseClock the time by which leases expire
-/// @param sweeps the deletions of many keys that are still being written
-/// @param agreedMembers who the members are, once they were changed
-/// @param outOfLine whether the store has had values that lie out of line, see [LiveRecords]
-/// @param featureLevel what all members understand, see [FeatureLevel]
+/// @param term the term of the last applied log entry, or 0 if there is none
+/// @param index the index of the last applied log entry, or -1 if there is none
+/// @param keyspaces the revisions, alarms, users and roles of all keyspaces
+/// @param members the attributes that members have published, by node id
+/// @param leaseClock the clock by which leases expire
+/// @param sweeps the unfinished sweeps: large deletions that are written in steps
+/// @param agreedMembers the replicated member list, which is empty until the first membership
+///     change
+/// @param outOfLine whether the store has ever held a value that is stored out of line; see
+///     [LiveRecords]
+/// @param featureLevel the feature level that all members support; see [FeatureLevel]
 public record StoreMetadata(
         long term,
         long index,
@@ -48,14 +51,15 @@ public record StoreMetadata(
         AgreedMembers agreedMembers,
         boolean outOfLine,
         int featureLevel) {
-    /// The layout that this code reads and writes. Raise it when a key or value changes its form.
+    /// The version of the base storage layout. Raise it when the encoding of a key or value
+    /// changes.
     private static final int FORMAT = 1;
 
-    /// The same layout while it holds what the first version of Lattice doesn't understand: some deletions, parts of log entries,
-    /// users and roles, members that were changed.
+    /// The same layout, while the store holds data that the first version of Lattice cannot read:
+    /// some kinds of sweeps, a partly applied log entry, users and roles, or a changed member list.
     private static final int FORMAT_IN_BETWEEN = 2;
 
-    /// The same layout with values that lie out of line, which earlier versions would take for records without one.
+    /// The same layout with out-of-line values, which earlier versions would misread.
     private static final int FORMAT_OUT_OF_LINE = 3;
 
     private static final StoreMetadata EMPTY =
@@ -70,9 +74,9 @@ public record StoreMetadata(
                     false,
                     0);
 
-    /// Reads the state of an opened store.
+    /// Loads the metadata of an open store.
     ///
-    /// @throws StorageException if the store was written in another format or its bookkeeping is damaged
+    /// @throws StorageException if the store has an unsupported format or its metadata is damaged
     public static StoreMetadata load(StoreReader store) {
         byte[] format = store.get(Family.META, KeyCodec.formatVersion());
         if (format == null) {
@@ -109,9 +113,9 @@ public record StoreMetadata(
                 loadLevel(store));
     }
 
-    /// Marks a store as being in the current format; rides along with every batch that changes that.
+    /// Writes the store's format version. Every batch that changes the format must include it.
     ///
-    /// @param between whether the store holds what the first version of Lattice doesn't understand
+    /// @param between whether the store holds data that the first version of Lattice cannot read
     static void writeFormat(WriteBuffer buffer, boolean between, boolean outOfLine) {
         byte[] format = new byte[Integer.BYTES];
         KeyCodec.putInt(
@@ -119,14 +123,15 @@ public record StoreMetadata(
         buffer.put(Family.META, KeyCodec.formatVersion(), format);
     }
 
-    /// Notes that a log entry is applied up to a command.
+    /// Records that only the first `commands` commands of a log entry have been applied.
     void writePart(WriteBuffer buffer, long entry, int commands) {
         writeFormat(buffer, true, outOfLine);
         EntryPart part = EntryPart.newBuilder().setIndex(entry).setCommands(commands).build();
         buffer.put(Family.META, KeyCodec.entryPart(), part.toByteArray());
     }
 
-    /// How many commands of a log entry the store holds, if it was being written when the process ended.
+    /// Returns how many commands of a log entry the store holds if the previous process ended in
+    /// the middle of that entry, and 0 otherwise.
     public static int loadPart(StoreReader store, long index) {
         byte[] stored = store.get(Family.META, KeyCodec.entryPart());
         if (stored == null) {
@@ -140,15 +145,16 @@ public record StoreMetadata(
         }
     }
 
-    /// Whether a store says what format it is in. It doesn't before the first log entry that writes to it.
+    /// Returns whether a store contains its format version. The first log entry that writes to the
+    /// store adds it.
     public static boolean isMarked(StoreReader store) {
         return store.get(Family.META, KeyCodec.formatVersion()) != null;
     }
 
-    /// Completes the batch that ends a log entry.
+    /// Completes the last batch of a log entry.
     ///
-    /// @param wasFirst whether nothing was written to the store before
-    /// @param hadParts whether the entry has been written in parts
+    /// @param wasFirst whether this is the first write to the store
+    /// @param hadParts whether the entry was written in several batches
     public void complete(WriteBuffer buffer, boolean wasFirst, boolean hadParts) {
         if (wasFirst || hadParts) {
             writeFormat(buffer);
@@ -158,7 +164,8 @@ public record StoreMetadata(
         }
     }
 
-    /// Whether there is what an earlier version doesn't understand whatever is being deleted, and the state before lacked.
+    /// Returns whether this state, unlike `before`, holds data that an earlier version cannot read.
+    /// Sweeps are not considered.
     boolean needsNewerFormatThan(StoreMetadata before) {
         return (haveUsersOrMembers() && !before.haveUsersOrMembers())
                 || (outOfLine && !before.outOfLine);
@@ -172,7 +179,7 @@ public record StoreMetadata(
         writeFormat(buffer, sweeps.areUnknownToFirstFormat() || haveUsersOrMembers(), outOfLine);
     }
 
-    /// Writes which deletions are still being written.
+    /// Writes the list of unfinished sweeps.
     void writeSweeps(WriteBuffer buffer) {
         writeFormat(buffer);
         if (sweeps.isEmpty()) {
@@ -182,7 +189,7 @@ public record StoreMetadata(
         }
     }
 
-    /// The same content with other sweeps, after a step of theirs.
+    /// Returns a copy with the given sweeps, for use after a sweep step.
     public StoreMetadata withSweeps(Sweeps after) {
         return new StoreMetadata(
                 term,
@@ -196,12 +203,12 @@ public record StoreMetadata(
                 featureLevel);
     }
 
-    /// The counters of one keyspace.
+    /// Returns the revisions, alarms, users and roles of one keyspace.
     public Keyspace keyspace(int id) {
         return keyspaces.get(id);
     }
 
-    /// The same content at a later position.
+    /// Returns a copy at a later log position.
     public StoreMetadata at(long newTerm, long newIndex) {
         return new StoreMetadata(
                 newTerm,
@@ -226,9 +233,9 @@ public record StoreMetadata(
         return level;
     }
 
-    /// Checks that this version of Lattice understands what a cluster uses.
+    /// Checks that this version of Lattice supports the feature level that the cluster uses.
     ///
-    /// @throws StorageException if a newer one is needed
+    /// @throws StorageException if a newer version is needed
     public static void requireKnown(int level) {
         if (level > FeatureLevel.own()) {
             throw new StorageException(
@@ -303,7 +310,7 @@ public record StoreMetadata(
         }
     }
 
-    /// Gathers counters and members from the `meta` family.
+    /// Collects the keyspace states and the member attributes from the `meta` column family.
     private static final class Loader {
         private Keyspaces keyspaces = Keyspaces.NONE;
         private final Map<Integer, AuthRecords.Loader> auth = new HashMap<>();

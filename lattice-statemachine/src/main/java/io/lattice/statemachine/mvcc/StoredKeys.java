@@ -10,29 +10,34 @@ import java.util.Arrays;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Reads at the newest and at older revisions straight from the store.
+/// Reads keys directly from the store, at the latest revision or at an older one. It uses three
+/// column families: `current` holds each key's live record, `events` holds every change by
+/// revision, and `versions` is a sparse index of each key's changes.
 ///
-/// A key's record at revision R is the live one if that is not newer than R. Else it is found from the nearest later change of
-/// the key that can be looked up, back along the changes, each of which names the one before. Looked up can be the live record,
-/// every deletion, and every [#STRIDE]th version of a key, which bounds the way. For puts at 2 to 40 without a deletion, a read
-/// at 9 begins at the 16th version, which is at 17, and goes 17, 16, …, 10, 9.
+/// A key's record at revision R is its live record, unless that is newer than R. In that case the
+/// read starts at the key's nearest later change that can be looked up by key. From there it walks
+/// back through the events, each of which points to its predecessor. The live record, every
+/// deletion and every [#STRIDE]th version can be looked up by key, which bounds the walk. For
+/// example, with puts at revisions 2 to 40 and no deletion, a read at 9 starts at the 16th version,
+/// which is at revision 17, and visits 17, 16, …, 10, 9.
 ///
-/// A read at or above the compact revision is right at every moment of a running compaction: all changes after R are still
-/// there, and so is the record that lives at R.
+/// A read at or above the compact revision is correct even while a compaction runs. All changes
+/// after R are still stored, and so is the record that was live at R.
 final class StoredKeys {
-    /// Every how many versions of a key one gets an entry in `versions`. More makes puts cheaper and reads of busy keys at an
-    /// old revision dearer.
+    /// One in this many versions of a key gets an entry in `versions`. A larger value makes puts
+    /// cheaper, and reads of frequently changed keys at an old revision more expensive.
     static final int STRIDE = 16;
 
     /// The value of all `versions` entries.
     static final byte[] VERSION_ENTRY = new byte[0];
 
-    /// Neighbours are tried one by one this often before a seek, which costs several steps.
+    /// The number of cursor steps to try before a seek, which costs as much as several steps.
     static final int STEPS_BEFORE_SEEK = 4;
 
     private StoredKeys() {}
 
-    /// Whether a superseded record, given whole or as header, has an entry in `versions`.
+    /// Returns whether a superseded record, given in full or as a header, has an entry in
+    /// `versions`.
     static boolean isIndexed(byte[] record) {
         return RecordCodec.version(record) % STRIDE == 0;
     }
@@ -53,9 +58,10 @@ final class StoredKeys {
         return supersededAt(store, key, live, revision);
     }
 
-    /// The record of a key at a revision, null if it did not exist there.
+    /// Returns the record of a key at an older revision, or null if the key did not exist then.
     ///
-    /// @param live the key's live record or header, which is newer than the revision; null if there is none
+    /// @param live the key's live record or its header, which is newer than the revision; null if
+    ///     there is none
     static byte @Nullable [] supersededAt(
             StoreReader store, byte[] key, byte @Nullable [] live, long revision) {
         if (live != null
@@ -79,8 +85,9 @@ final class StoredKeys {
         return live == null ? null : walk(store, key, revisionOf(live), revision);
     }
 
-    /// The deletion of the key that came before another change of its main revision, but has a higher sub-revision for the time
-    /// being, see [Sweeps]. It counts if the key was created and deleted behind it.
+    /// Returns the key's early deletion (see [Sweeps]) in the same main revision as `other`, or
+    /// null. Such a deletion precedes `other` although its temporary sub-revision is higher. This
+    /// matters if the key was created and deleted again after it.
     private static @Nullable Revision deletedEarly(Cursor versions, byte[] key, Revision other) {
         if (other.sub() >= Sweeps.EARLY_SUB) {
             return null;
@@ -96,7 +103,7 @@ final class StoredKeys {
         return new Revision(RecordCodec.modRevision(record), RecordCodec.modSub(record));
     }
 
-    /// The earliest change of the key after a main revision that has an entry.
+    /// Returns the key's earliest change after a main revision that has an entry in `versions`.
     private static @Nullable Revision nextIndexed(Cursor versions, byte[] key, long revision) {
         versions.seekForPrev(KeyCodec.newestVersionAt(key, revision));
         if (!versions.valid()) {
@@ -111,8 +118,9 @@ final class StoredKeys {
                 : null;
     }
 
-    /// Goes back from a change to the newest one of the key that is not after the revision. A creation on the way ends it:
-    /// the key was not there before, since a deletion in between would have been nearer to begin with.
+    /// Walks back from a change to the key's latest change at or before the revision, and returns
+    /// its record. Returns null if the walk passes the key's creation. The key did not exist at the
+    /// revision then, because a deletion in between would have been a nearer starting point.
     static byte @Nullable [] walk(StoreReader store, byte[] key, Revision from, long revision) {
         int keyspace = KeyCodec.keyspaceOf(key);
         long main = from.main();
@@ -136,7 +144,7 @@ final class StoredKeys {
         return event;
     }
 
-    /// Returns false if the sink had enough.
+    /// Scans the live records of a range. Returns false if the sink stopped the scan.
     static boolean scanLatest(StoreReader store, KeyRange range, KeyReader.Sink sink) {
         if (range.isSingle()) {
             byte[] record = latest(store, range.lower());
@@ -145,7 +153,7 @@ final class StoredKeys {
         return range.isEmpty() || scanLatest(store, range, null, sink);
     }
 
-    /// The same, but passes on only the headers of the records, after telling `sizes` how large each is.
+    /// Scans only the headers of the live records, and first reports each record's size to `sizes`.
     static boolean scanHeaders(
             StoreReader store, KeyRange range, LongConsumer sizes, KeyReader.Sink sink) {
         if (range.isSingle()) {
@@ -177,7 +185,7 @@ final class StoredKeys {
         return withValue ? LiveRecords.get(store, live, revision) : LiveRecords.header(live);
     }
 
-    /// Returns false if the sink had enough.
+    /// Scans the records of a range at a revision. Returns false if the sink stopped the scan.
     static boolean scanAt(StoreReader store, KeyRange range, long revision, KeyReader.Sink sink) {
         if (range.isSingle()) {
             byte[] record = at(store, range.lower(), revision);
@@ -189,8 +197,9 @@ final class StoredKeys {
         return scanAt(store, range, revision, true, sink);
     }
 
-    /// Like [#scanAt(StoreReader, KeyRange, long, KeyReader.Sink)] for who wants to know the keys only. What comes with them is the
-    /// header of a record that the key has had since that revision, and of the very record if the key wasn't changed since.
+    /// Scans like [#scanAt(StoreReader, KeyRange, long, KeyReader.Sink)], for callers that need
+    /// only the keys. Each key comes with the header of some record that it has had since that
+    /// revision. That is the exact record if the key has not changed since.
     static boolean scanKeysAt(
             StoreReader store, KeyRange range, long revision, KeyReader.Sink sink) {
         return range.isSingle()
@@ -229,8 +238,9 @@ final class StoredKeys {
         return count;
     }
 
-    /// A key that lived at an older revision still lives, or has a deletion in `versions`: so the keys of both are all. Of one
-    /// that doesn't live any more, the newest entry is its deletion.
+    /// Merges the keys of `current` and `versions`. Together they cover all keys, because a key
+    /// that existed at an older revision either is still live or has a deletion in `versions`. For
+    /// a key that is no longer live, the latest entry is its deletion.
     private static boolean merge(
             StoreReader store,
             Cursor live,
@@ -268,7 +278,7 @@ final class StoredKeys {
         return true;
     }
 
-    /// The revision from which on a live record, or else its key, was there.
+    /// Returns the revision since which the record (if `itself`) or else its key has existed.
     private static long since(byte[] record, boolean itself) {
         return itself ? RecordCodec.modRevision(record) : RecordCodec.createRevision(record);
     }

@@ -9,8 +9,12 @@ import io.lattice.statemachine.storage.StoreReader;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Lists the keys that a deletion of many has still to write, in their order: those whose records are left, and those that were
-/// deleted early.
+/// Lists, in key order, the keys that one sweep has yet to process. A sweep is a large deletion
+/// that takes effect at once but is written to the store in steps; see [Sweeps].
+///
+/// There are two kinds of such keys. Most still have their old record in the store. The others were
+/// deleted early, because they were written before the sweep reached them, and their deletion still
+/// needs its final sub-revision.
 final class SweepKeys {
     private static final byte[] BEGINNING = new byte[0];
 
@@ -19,17 +23,19 @@ final class SweepKeys {
     private final Sweep sweep;
     private final int place;
 
-    /// Null if it is the deletion's own.
+    /// The last key to list, or null to list up to the end of the sweep.
     private final byte @Nullable [] last;
 
-    /// @param place of the deletion among `sweeps`
+    /// Creates a listing of all remaining keys of a sweep.
+    ///
+    /// @param place the index of the sweep in `sweeps`
     SweepKeys(StoreReader store, Sweeps sweeps, int place) {
         this(store, sweeps, place, null);
     }
 
-    /// The same up to some key of a range.
+    /// Creates a listing that ends at a given key of a range deletion.
     ///
-    /// @param last null for all
+    /// @param last the last key to list, or null for all keys
     SweepKeys(StoreReader store, Sweeps sweeps, int place, byte @Nullable [] last) {
         this.last = last;
         this.store = store;
@@ -38,13 +44,14 @@ final class SweepKeys {
         this.place = place;
     }
 
-    /// Takes a key and says whether to go on.
+    /// Receives the remaining keys of a sweep in key order.
     @FunctionalInterface
     interface Sink {
-        /// Takes one, in the order of the keys.
+        /// Receives one key and returns whether to continue.
         ///
-        /// @param header of the record that is left; null if the key was deleted early
-        /// @param bytes of the whole record
+        /// @param header the header of the record that is still stored, or null if the key was
+        ///     deleted early
+        /// @param bytes the full size of that record
         boolean accept(byte[] key, byte @Nullable [] header, int bytes);
     }
 
@@ -58,15 +65,17 @@ final class SweepKeys {
                 sweep.getKeyspace(), sweep.getRevision(), sweep.getFirst(), key);
     }
 
-    /// Returns false if the sink had enough.
+    /// Scans the remaining keys. Returns false if the sink stopped the scan.
     boolean scan(Sink sink) {
         return scan(BEGINNING, sweep.getLeft(), sink);
     }
 
-    /// The same from a key on.
+    /// Scans the remaining keys from a given key on. Returns false if the sink stopped the scan.
     ///
-    /// @param from a `current` key; what was looked at already is left out in any case
-    /// @param max how many there are from there on, at the most: behind the last one may lie any number of deleted ones
+    /// @param from a key of the `current` column family; keys that the sweep has already processed
+    ///     are always skipped
+    /// @param max an upper bound on the number of keys from there on, which keeps the scan from
+    ///     stepping through the RocksDB tombstones after the last key
     boolean scan(byte[] from, int max, Sink sink) {
         byte[] begin = Sweeps.next(sweep, lower());
         byte[] first = Arrays.compareUnsigned(from, begin) > 0 ? from : begin;
@@ -119,11 +128,13 @@ final class SweepKeys {
                 new AscendingLookups(store, first, KeyCodec.keyspaceEnd(sweep.getKeyspace())));
     }
 
-    /// The records that are left. Others lie among them: newer ones, and what belongs to other deletions.
+    /// Iterates over the stored records that the sweep has yet to remove. It skips the records that
+    /// lie among them but are newer or belong to other sweeps.
     private final class Left implements AutoCloseable {
         private final Cursor cursor;
 
-        /// For the records of a lease's keys; null if the cursor is on records.
+        /// Looks up the records of a lease's keys. It is null if the cursor iterates over records
+        /// directly.
         private final @Nullable AscendingLookups records;
 
         private byte @Nullable [] key;
@@ -135,7 +146,7 @@ final class SweepKeys {
             this.records = records;
         }
 
-        /// The next key, unless it is behind another one.
+        /// Returns the next key, or null if there is none or it sorts after `other`.
         byte @Nullable [] key(byte @Nullable [] other) {
             while (key == null && cursor.valid()) {
                 byte[] candidate =

@@ -1,24 +1,29 @@
 package io.lattice.statemachine.mvcc;
 
-/// How much is done at once where a command concerns many keys. That changes what is stored in between, but never what a reader
-/// finds.
+/// Limits how much work the state machine does at once for commands that affect many keys. A large
+/// deletion becomes a sweep, which hides its keys immediately and removes them from the store in
+/// steps. The limits affect the intermediate stored state, but never what a reader sees.
 ///
-/// @param keysMin deletions of fewer keys are written at once, by the command
-/// @param step keys that are deleted before a log entry with a tick
-/// @param partBytes a log entry that writes more is written in parts, each of whole commands
+/// @param keysMin the number of keys from which a deletion becomes a sweep; the command itself
+///     writes smaller deletions
+/// @param step the number of keys that one step deletes; a step runs before each log entry that
+///     contains a lease clock tick
+/// @param partBytes a log entry that writes more bytes than this is split into several batches,
+///     each of whole commands
 public record SweepLimits(int keysMin, int step, int partBytes) {
-    /// Two thousand deletions take some milliseconds, which is what a command may wait for them. With fifty ticks a second, ten million
-    /// keys are deleted in under two minutes.
+    /// The default limits. Deleting 2,000 keys takes a few milliseconds, which is an acceptable
+    /// delay for a command. At 50 ticks per second, ten million keys are deleted in under two
+    /// minutes.
     public static final SweepLimits DEFAULT = new SweepLimits(2_000, 2_000);
 
     private static final int PART_BYTES = 16 << 20;
 
-    /// With parts of 16 MiB.
+    /// Creates limits with a `partBytes` of 16 MiB.
     public SweepLimits(int keysMin, int step) {
         this(keysMin, step, PART_BYTES);
     }
 
-    /// Refuses a step that doesn't come to an end.
+    /// Rejects a step size below 1, with which a sweep would never finish.
     public SweepLimits {
         if (step < 1) {
             throw new IllegalArgumentException("step is " + step + ", must be at least 1");

@@ -14,15 +14,18 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Writes some of the deletions that [Sweeps] have left, those of the oldest first. No reader finds a difference. It goes into a
-/// batch of its own, between two log entries, and notes before which one, so that it is done once whatever crashes.
+/// Performs one step of the oldest unfinished sweep. A sweep is a large deletion that takes effect
+/// at once but is written to the store in steps; see [Sweeps]. A step writes the deletion of a
+/// bounded number of keys, and does not change what readers see.
 ///
-/// Apply thread only.
+/// Each step is a separate write batch between two log entries. It records the index of the next
+/// entry, so that it is not repeated after a crash. Only the apply thread uses this class.
 public final class SweepStep {
-    /// Of the keys that were put again a step passes over as many for each that it deletes.
+    /// For each key that a step may delete, it may skip this many keys that were put again.
     private static final int WRITTEN_PER_KEY = 4;
 
-    /// Bytes of keys and records that a step passes over: these have to be read from the disk, and those are written several times.
+    /// The limit on the bytes of keys and records that one step processes. The records have to be
+    /// read from disk, and each key is written several times.
     public static final int READ_BYTES_MAX = 4 << 20;
 
     private final StoreReader store;
@@ -32,7 +35,9 @@ public final class SweepStep {
     private final KeyCounts counts;
     private final LeaseLinks links;
 
-    /// @param buffer takes the batch, for [KeyCounts#write]
+    /// Creates a step writer.
+    ///
+    /// @param buffer receives the batch, which the caller passes to [KeyCounts#write]
     public SweepStep(
             StoreReader store,
             WriteBuffer buffer,
@@ -48,7 +53,8 @@ public final class SweepStep {
         this.links = links;
     }
 
-    /// A key to be deleted; without a header one that was deleted early.
+    /// A key that the step has to delete. The header is null if the key was already deleted early,
+    /// ahead of the sweep.
     private static final class Left {
         private final byte[] key;
         private final byte @Nullable [] header;
@@ -59,13 +65,13 @@ public final class SweepStep {
         }
     }
 
-    /// Fills the batch.
+    /// Adds the writes of one step to the batch.
     ///
-    /// @param sweeps what there is, not empty
-    /// @param before all else that there is
-    /// @param keysMax how many keys to delete
-    /// @param index of the log entry that comes next
-    /// @return what there is when the batch is written
+    /// @param sweeps the unfinished sweeps, at least one
+    /// @param before the rest of the store's metadata
+    /// @param keysMax the maximum number of keys to delete
+    /// @param index the index of the next log entry
+    /// @return the sweeps that remain once the batch is written
     public Sweeps write(Sweeps sweeps, StoreMetadata before, int keysMax, long index) {
         Sweep sweep = sweeps.all().getFirst();
         List<Left> keys = new ArrayList<>();
@@ -116,7 +122,8 @@ public final class SweepStep {
                 .build();
     }
 
-    /// How far the step may go: to the key that is the last of `max` that were put again; null if there aren't more of them.
+    /// Returns the last key that the step may reach: the `max`th of the keys that were put again.
+    /// Returns null if there are no more than `max` such keys.
     private byte @Nullable [] farthest(Sweep sweep, int max) {
         try (Cursor written = openWritten(sweep, null)) {
             byte[] note = null;
@@ -131,7 +138,7 @@ public final class SweepStep {
         return null;
     }
 
-    /// Drops the notes on keys that were put again, up to a key or, if it is null, to the end.
+    /// Deletes the markers of keys that were put again, up to `last`, or all of them if it is null.
     private void forgetWritten(Sweep sweep, byte @Nullable [] last) {
         try (Cursor written = openWritten(sweep, last)) {
             while (written.valid()) {
@@ -153,8 +160,9 @@ public final class SweepStep {
                 SweepKeys.writtenAgain(sweep, end));
     }
 
-    /// Spares the compactor a deletion that nobody can ask for any more, with the event of the only put before it. Events of later puts
-    /// are the compactor's: they lead it to those before them.
+    /// Deletes the event of a key's only put, instead of writing a deletion that is already
+    /// compacted. This saves the compactor work. If a key had several puts, their events must be
+    /// left to the compactor, which follows them to the earlier ones.
     private void forget(Sweep sweep, byte[] header) {
         buffer.delete(
                 Family.EVENTS,
@@ -176,7 +184,7 @@ public final class SweepStep {
         records.replace(key, null, index);
     }
 
-    /// Writes that a record was deleted, into the history only.
+    /// Writes the deletion of a record to the history, without changing the live records.
     static void writeDeletion(WriteBuffer buffer, Sweep sweep, byte[] key, byte[] old, int sub) {
         if (StoredKeys.isIndexed(old)) {
             buffer.put(
@@ -194,7 +202,7 @@ public final class SweepStep {
                 StoredKeys.VERSION_ENTRY);
     }
 
-    /// Gives a key that was deleted early its right sub-revision.
+    /// Moves the early deletion of a key from its temporary sub-revision to its final one.
     private void putInPlace(Sweep sweep, byte[] key, int sub) {
         byte[] note = SweepKeys.deletedEarly(sweep, key);
         byte[] earlySub = store.get(Family.META, note);

@@ -11,23 +11,27 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The deletions of more keys than one log entry should write: of ranges, and of revoked leases. They are written some at a
-/// time, in their order, by [SweepStep]; to readers and watchers the keys are gone since the deletion's revision. This says
-/// which records of the store are gone in that way. Immutable.
+/// The immutable list of unfinished sweeps. A sweep is a deletion, of a range or of a revoked
+/// lease's keys, that covers more keys than one log entry should write. [SweepStep] writes the
+/// sweeps in order, a limited number of keys at a time. For readers and watchers, however, all the
+/// keys are deleted at the sweep's revision. This class determines which stored records are hidden
+/// in that way.
 ///
-/// A record belongs to the first deletion that covers it and is newer. A key that is put again before its turn comes is deleted
-/// early, by the put: with a sub-revision of its own from [#EARLY_SUB] on, until its turn comes and it gets its right one. So
-/// whoever looks up an older revision finds what it would find otherwise. [SweepKeys] lists what is left.
+/// A record belongs to the first sweep that covers it and is newer than it. If a key is put again
+/// before its sweep reaches it, the put first writes the pending deletion. This early deletion has
+/// a temporary sub-revision, [#EARLY_SUB] or higher, until the sweep reaches the key and assigns
+/// the final one. Reads at older revisions therefore return the same results as if the sweep had
+/// been written at once. [SweepKeys] lists the keys that remain.
 public final class Sweeps {
     static final Sweeps NONE = new Sweeps(List.of(), 0);
 
-    /// Above all sub-revisions that changes have.
+    /// The first temporary sub-revision. It is above the sub-revisions of all regular changes.
     static final int EARLY_SUB = 1 << 30;
 
     private final List<Sweep> all;
     private final long stepped;
 
-    /// By their places in `all`; null for a lease.
+    /// The key range of each sweep, by its index in `all`, or null for the sweep of a lease.
     private final @Nullable KeyRange[] ranges;
 
     private Sweeps(List<Sweep> all, long stepped) {
@@ -56,22 +60,23 @@ public final class Sweeps {
         return SweepList.newBuilder().addAllSweeps(all).setStepped(stepped).build().toByteArray();
     }
 
-    /// Whether there are none.
+    /// Returns whether there are no unfinished sweeps.
     public boolean isEmpty() {
         return all.isEmpty();
     }
 
-    /// All, in the order of their revisions.
+    /// Returns all unfinished sweeps in revision order.
     public List<Sweep> all() {
         return all;
     }
 
-    /// The log entry before which keys were deleted last, or in which a deletion began since.
+    /// Returns the index of the latest log entry that was preceded by a step, or that itself
+    /// started or changed a sweep.
     public long stepped() {
         return stepped;
     }
 
-    /// Whether the first version of Lattice would read the store wrongly.
+    /// Returns whether the first version of Lattice would misread a store with these sweeps.
     boolean areUnknownToFirstFormat() {
         for (Sweep sweep : all) {
             if (!sweep.getUpper().isEmpty() || sweep.getEarly() > 0) {
@@ -87,7 +92,7 @@ public final class Sweeps {
         return new Sweeps(List.copyOf(more), stepped);
     }
 
-    /// With another state of the one at a place, or without it.
+    /// Returns a copy in which the sweep at an index is replaced, or removed if `after` is null.
     Sweeps with(int place, @Nullable Sweep after) {
         List<Sweep> changed = new ArrayList<>(all);
         if (after == null) {
@@ -98,8 +103,8 @@ public final class Sweeps {
         return new Sweeps(List.copyOf(changed), stepped);
     }
 
-    /// None are deleted before this entry any more: a process that has applied a part of it and starts again would do what others
-    /// don't.
+    /// Returns a copy that allows no more steps before the given entry. Otherwise a process that
+    /// restarts after applying part of the entry would run steps that other replicas do not run.
     Sweeps steppedBefore(long entry) {
         return new Sweeps(all, entry);
     }
@@ -122,7 +127,7 @@ public final class Sweeps {
         return false;
     }
 
-    /// How many keys the deletions up to a revision have still to come to.
+    /// Returns the number of keys that a keyspace's sweeps up to a revision have yet to process.
     long leftAt(int keyspace, long revision) {
         long left = 0;
         for (Sweep sweep : all) {
@@ -133,10 +138,10 @@ public final class Sweeps {
         return left;
     }
 
-    /// The place of the deletion to which a record belongs that the store has for a key, -1 if the key lives.
+    /// Returns the index of the sweep that hides a stored record, or -1 if the record is visible.
     ///
     /// @param record the record or its header
-    /// @param revision the main revision that one reads at
+    /// @param revision the main revision of the read
     int hiding(byte[] key, byte[] record, long revision) {
         for (int i = 0; i < ranges.length; i++) {
             Sweep sweep = all.get(i);
@@ -157,8 +162,8 @@ public final class Sweeps {
         return hiding(key, record, revision) >= 0;
     }
 
-    /// What of a range the deletion of a range at some place has not come to; null if nothing, or if it is newer than a
-    /// revision.
+    /// Returns the part of a range that the range sweep at index `place` has not reached yet.
+    /// Returns null if there is no such part, or if the sweep is newer than `revision`.
     @Nullable KeyRange leftWithin(int place, KeyRange range, long revision) {
         Sweep sweep = all.get(place);
         KeyRange swept = ranges[place];
@@ -174,7 +179,7 @@ public final class Sweeps {
         return left.isEmpty() ? null : left;
     }
 
-    /// Whether the deletion of a range at some place has still to come to a key.
+    /// Returns whether the range sweep at index `place` has yet to reach a key.
     boolean hasBefore(int place, byte[] key) {
         KeyRange swept = ranges[place];
         return swept != null
@@ -186,9 +191,9 @@ public final class Sweeps {
         return Arrays.compareUnsigned(one, other) >= 0 ? one : other;
     }
 
-    /// Where a sweep goes on.
+    /// Returns the key at which a sweep resumes.
     ///
-    /// @param first where it began
+    /// @param first the key to return if the sweep has not processed any key yet
     static byte[] next(Sweep sweep, byte[] first) {
         ByteString last = sweep.getLast();
         if (last.isEmpty()) {
@@ -199,8 +204,8 @@ public final class Sweeps {
         return next;
     }
 
-    /// Up to which revision the history may be dropped when a keyspace is compacted at `revision`: to below the first deletion
-    /// that is still being written.
+    /// Returns the revision up to which history may be removed when a keyspace (one tenant's keys)
+    /// is compacted at `revision`. The result stays below the keyspace's first unfinished sweep.
     public long droppable(int keyspace, long revision) {
         for (Sweep sweep : all) {
             if (sweep.getKeyspace() == keyspace && sweep.getRevision() <= revision) {

@@ -10,10 +10,14 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the store as if all deletions in [Sweeps] were written. Where the deletion of a range hasn't come to yet, there are
-/// only the keys that were put since: these are looked up by a list of their own, so that nobody wades through what is gone.
+/// Reads keys from the store as if all unfinished [Sweeps] were complete. A sweep is a large
+/// deletion that takes effect at once but is written to the store in steps.
+///
+/// In the part of a range that a sweep has not reached, the only visible keys are those that were
+/// put after the deletion. They are found through a separate list, so that a read does not have to
+/// step through the deleted records.
 final class VisibleKeys {
-    /// The revision to ask for what lives now.
+    /// The revision to pass for reading the latest state.
     static final long LATEST = Long.MAX_VALUE;
 
     private final StoreReader store;
@@ -24,10 +28,11 @@ final class VisibleKeys {
         this.sweeps = sweeps;
     }
 
-    /// Returns false if the sink had enough.
+    /// Scans the visible records of a range. Returns false if the sink stopped the scan.
     ///
-    /// @param sizes null to get whole records. Otherwise only headers are passed on: for [#LATEST] after telling it the size of
-    ///     each record, for an older revision as by [StoredKeys#scanKeysAt]
+    /// @param sizes null to get full records. Otherwise only headers are passed: for [#LATEST]
+    ///     after each record's size is reported to `sizes`, and for an older revision as in
+    ///     [StoredKeys#scanKeysAt]
     boolean scan(KeyRange range, long revision, @Nullable LongConsumer sizes, KeyReader.Sink sink) {
         if (!sweeps.concern(KeyCodec.keyspaceOf(range.lower()))) {
             return scanStored(range, revision, sizes, sink);
@@ -37,7 +42,9 @@ final class VisibleKeys {
         return scan(sweeps.all().size(), range, revision, sizes, shown);
     }
 
-    /// @param places how many of the deletions may concern the range
+    /// Scans a range, skipping the parts that sweeps have not reached.
+    ///
+    /// @param places the number of sweeps, oldest first, that may affect the range
     private boolean scan(
             int places,
             KeyRange range,
@@ -53,7 +60,7 @@ final class VisibleKeys {
                 && scan(part.place, part.behind(range), revision, sizes, sink);
     }
 
-    /// The part of a range that a deletion hasn't come to.
+    /// The part of a key range that a sweep has not reached yet, with the index of that sweep.
     private record Part(int place, KeyRange left) {
         KeyRange before(KeyRange range) {
             return KeyRange.between(range.lower(), left.lower());
@@ -64,7 +71,8 @@ final class VisibleKeys {
         }
     }
 
-    /// That of the newest deletion: what it leaves is the least.
+    /// Returns the unreached part of the newest matching sweep, which leaves the fewest keys
+    /// visible.
     private @Nullable Part firstPart(int places, KeyRange range, long revision) {
         if (range.isSingle() || range.isEmpty()) {
             return null;
@@ -116,10 +124,10 @@ final class VisibleKeys {
                 SweepKeys.writtenAgain(sweep, part.left.upper()));
     }
 
-    /// Passes on the keys that go with a lease, in their order, until the sink has enough.
+    /// Passes the keys attached to a lease to the sink in key order, until the sink returns false.
     ///
-    /// @param stored how many the store has, deleted ones that are left included: behind the last one may lie any number of
-    ///     others
+    /// @param stored the number of keys stored for the lease, including those that a sweep has yet
+    ///     to remove; it keeps the scan from reading past the last one
     void scanAttached(int keyspace, long lease, int stored, Predicate<byte[]> sink) {
         boolean all = !sweeps.concern(keyspace);
         byte[] first = KeyCodec.keyspaceStart(keyspace);
@@ -141,11 +149,11 @@ final class VisibleKeys {
         }
     }
 
-    /// How many of the newest records in the store no deletion up to a revision has covered.
+    /// Returns the number of stored live records that no sweep up to a revision has deleted.
     ///
-    /// @param range an interval
-    /// @param revision not below that of the store
-    /// @param stored counts all records that the store has of an interval
+    /// @param range an interval, not a single key
+    /// @param revision a revision that is not below that of the store
+    /// @param stored counts all stored records of an interval
     long count(KeyRange range, long revision, ToLongFunction<KeyRange> stored) {
         return sweeps.concern(KeyCodec.keyspaceOf(range.lower()))
                 ? count(sweeps.all().size(), range, revision, stored)
@@ -179,7 +187,8 @@ final class VisibleKeys {
         return count[0];
     }
 
-    /// How many records the store has of revoked leases. Their keys may lie anywhere, so they are looked at.
+    /// Returns the number of records in a range that remain from revoked leases. A lease's keys may
+    /// lie anywhere, so they have to be scanned.
     private long countLeftOfLeases(KeyRange range, long revision) {
         int keyspace = KeyCodec.keyspaceOf(range.lower());
         long[] count = {0};

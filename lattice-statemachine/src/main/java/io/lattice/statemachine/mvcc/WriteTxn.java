@@ -12,17 +12,23 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One command's changes to one keyspace, all under the revision after the newest. It sees its own changes and those of the
-/// commands before it in the same log entry. Ends with [#commit()], which moves the keyspace on if anything changed, or with
-/// [#abort()], which leaves no trace. Apply thread only.
+/// The write transaction of one command on one keyspace (one tenant's keys). All of its changes
+/// share the keyspace's next main revision. Reads see the transaction's own changes and those of
+/// earlier commands in the same log entry.
+///
+/// A transaction ends with [#commit()], which advances the revision if anything changed, or with
+/// [#abort()], which undoes all changes. Only the apply thread uses this class.
 public final class WriteTxn implements KeyReader {
-    /// Fewer keys are looked up one by one: a cursor costs several lookups.
+    /// Fewer keys than this are looked up one by one, because a cursor costs as much as several
+    /// lookups.
     private static final int TOGETHER_MIN = 16;
 
-    /// Deletions at once of which those who watch are told while they are applied. Of more they read the history.
+    /// The limit on the keys of one range deletion that are reported to watchers directly during
+    /// apply. For a larger deletion, watchers read the history instead.
     public static final int TOLD_MAX = 10_000;
 
-    /// The same for the keys of a lease, which may lie anywhere: everybody would have to read the history.
+    /// The corresponding limit for a lease's keys. It is higher because those keys may lie
+    /// anywhere, so every watcher would have to read the history.
     private static final int TOLD_ATTACHED_MAX = 100_000;
 
     private static final long TOLD_BYTES_MAX = 16 << 20;
@@ -66,7 +72,8 @@ public final class WriteTxn implements KeyReader {
         return begin.id();
     }
 
-    /// The revision before the command, or the command's own once it has changed something.
+    /// Returns the revision before the command, or the command's own revision once it has made a
+    /// change.
     @Override
     public long revision() {
         return changes == 0 ? begin.revision() : nextRevision;
@@ -106,7 +113,7 @@ public final class WriteTxn implements KeyReader {
         return revision >= revision() ? VisibleKeys.LATEST : revision;
     }
 
-    /// Sets a key.
+    /// Puts a key with the given value and lease.
     public void put(byte[] key, ByteString value, long lease) {
         PendingKey pending = overlay.touch(key);
         byte[] old = overlay.header(pending);
@@ -124,7 +131,7 @@ public final class WriteTxn implements KeyReader {
         change(pending, old, record);
     }
 
-    /// Sets a key that exists to the value it has, with a lease.
+    /// Puts an existing key with its current value and the given lease.
     public void putUnchangedValue(byte[] key, long lease) {
         PendingKey pending = overlay.touch(key);
         byte[] old = overlay.live(pending);
@@ -142,7 +149,8 @@ public final class WriteTxn implements KeyReader {
         change(pending, old, record);
     }
 
-    /// Deletes the keys of a range and returns how many there were. Many are only noted, see [Sweeps].
+    /// Deletes the keys of a range and returns their number. A large deletion is only recorded as a
+    /// sweep and is written later, in steps; see [Sweeps].
     public long delete(KeyRange range) {
         deletions++;
         if (range.isSingle()) {
@@ -154,7 +162,8 @@ public final class WriteTxn implements KeyReader {
             delete(pending, old);
             return 1;
         }
-        // A transaction may have many ranges, and an entry many such deletions before a tick.
+        // A transaction may have many ranges, and an entry may have many such deletions before a
+        // lease clock tick, where it cannot be split.
         int atOnce = batch.isLarge() ? 1 : Math.max(1, batch.limits().keysMin() - changes);
         LiveKeys live = new LiveKeys(batch.changes() == null ? atOnce : TOLD_MAX);
         overlay.scan(range, VisibleKeys.LATEST, live::pass, live);
@@ -179,9 +188,11 @@ public final class WriteTxn implements KeyReader {
         return count;
     }
 
-    /// Deletes all keys of a lease that has many and returns how many there were.
+    /// Deletes all keys of a lease by starting a sweep, and returns their number. This is meant for
+    /// leases with many keys.
     ///
-    /// @param stored how many the store has, deleted ones that are left included
+    /// @param stored the number of keys stored for the lease, including those that a sweep has yet
+    ///     to remove
     public int deleteAttached(long lease, int stored) {
         int count = overlay.countAttached(begin.id(), lease, stored);
         if (count == 0) {
@@ -203,9 +214,10 @@ public final class WriteTxn implements KeyReader {
         return count;
     }
 
-    /// Has keys deleted by the steps of [SweepStep]; to everybody they are gone at once.
+    /// Starts a sweep. Its keys are hidden from all readers at once, and [SweepStep] removes them
+    /// later.
     ///
-    /// @param range null for the keys of a lease
+    /// @param range the range to delete, or null for the keys of `lease`
     private void sweep(@Nullable KeyRange range, long lease, long count) {
         Sweep.Builder builder =
                 Sweep.newBuilder()
@@ -219,7 +231,8 @@ public final class WriteTxn implements KeyReader {
                     .setUpper(ByteString.copyFrom(range.upper()));
         }
         Sweep sweep = builder.build();
-        // What the entry itself has changed isn't in the store yet, where the steps look.
+        // The steps read the store, which does not have this entry's changes yet. Delete those keys
+        // early.
         List<PendingKey> changed = overlay.changedLive(begin.id(), range, lease);
         for (PendingKey pending : changed) {
             byte[] old = pending.live();
@@ -242,7 +255,8 @@ public final class WriteTxn implements KeyReader {
         buffer.put(Family.META, SweepKeys.deletedEarly(sweep, key), note);
     }
 
-    /// A key is created: if a deletion has still to come to it, what is left of its former life goes now, and the key is noted.
+    /// Prepares the creation of a key that a sweep may not have reached yet. Writes the pending
+    /// deletion of the key's old record, and marks the key as put again.
     private void prepareCreation(PendingKey pending) {
         Sweeps sweeps = batch.sweeps();
         if (sweeps.isEmpty()) {
@@ -267,7 +281,7 @@ public final class WriteTxn implements KeyReader {
         }
     }
 
-    /// Deletes a key if it goes with this lease, and returns whether it did.
+    /// Deletes a key if it is attached to the given lease, and returns whether it did.
     public boolean deleteAttached(byte[] key, long lease) {
         PendingKey pending = overlay.touch(key);
         byte[] old = overlay.header(pending);
@@ -279,7 +293,8 @@ public final class WriteTxn implements KeyReader {
         return true;
     }
 
-    /// Deletes those of the keys, in ascending order, that go with this lease, and returns how many did.
+    /// Deletes those of the keys that are attached to the given lease, and returns their number.
+    /// The keys must be in ascending order.
     public int deleteAttached(List<byte[]> keys, long lease) {
         if (keys.size() >= TOGETHER_MIN) {
             overlay.touchAll(keys);
@@ -293,7 +308,8 @@ public final class WriteTxn implements KeyReader {
         return deleted;
     }
 
-    /// Keeps the changes for the log entry's batch and moves the keyspace's revision on if there were any.
+    /// Keeps the changes in the log entry's batch, and advances the keyspace's revision if there
+    /// were any.
     public void commit() {
         batch.count(puts, deletions);
         if (changes > 0) {
@@ -302,7 +318,7 @@ public final class WriteTxn implements KeyReader {
         }
     }
 
-    /// Takes all changes back.
+    /// Rolls back all changes of this transaction.
     public void abort() {
         for (int i = undos.size() - 1; i >= 0; i--) {
             undos.get(i).run();
@@ -323,6 +339,8 @@ public final class WriteTxn implements KeyReader {
         buffer.put(Family.VERSIONS, tombstoneKey, StoredKeys.VERSION_ENTRY);
     }
 
+    /// Records one put or deletion.
+    ///
     /// @param old the live record or its header
     private void change(PendingKey pending, byte @Nullable [] old, byte @Nullable [] record) {
         byte[] key = pending.key();
@@ -355,14 +373,15 @@ public final class WriteTxn implements KeyReader {
         }
     }
 
-    /// Gathers live keys and the headers of their records, as many as one may hold and read at once.
+    /// Collects the live keys of a range and their record headers, up to a limit on the number of
+    /// keys and on the bytes read.
     private static final class LiveKeys implements KeyReader.Sink {
         private final List<byte[]> keys = new ArrayList<>();
         private final List<byte[]> headers = new ArrayList<>();
         private final int max;
         private long bytes;
 
-        /// There may be further ones.
+        /// Whether a limit stopped the scan, so that there may be more keys.
         private boolean stopped;
 
         LiveKeys(int max) {

@@ -1,7 +1,9 @@
-/// Multi-version keys over the store: records, revisions, reads at a revision, the changes of one log entry, compaction.
+/// Implements etcd's multi-version (MVCC) key-value model on top of the RocksDB store: records,
+/// revisions, reads at a revision, the changes of one log entry, and compaction.
 ///
-/// [ReadView] is read by any thread, [EntryBatch] and [WriteTxn] belong to the apply thread, [Compactor] has a thread of its
-/// own. Nothing here looks at a clock, a random number or the configuration: what is written is a function of the log alone.
+/// Any thread may read a [ReadView]. [EntryBatch] and [WriteTxn] belong to the apply thread, and
+/// [Compactor] has its own thread. Nothing here depends on a clock, a random number or the
+/// configuration, so the written data is a function of the Raft log alone.
 @NullMarked
 package io.lattice.statemachine.mvcc;
 
