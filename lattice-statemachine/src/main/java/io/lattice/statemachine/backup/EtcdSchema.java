@@ -11,13 +11,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.HexFormat;
 
-/// How etcd, from 3.4 on, keeps its state in a database of bbolt: buckets, and their keys and values.
+/// Defines the buckets, keys and values in which etcd 3.4 and later stores its state in a bbolt
+/// database, and encodes and decodes them. Numbers in parentheses are sizes in bytes.
 ///
 /// | bucket | key | value |
 /// |---|---|---|
-/// | [#KEY] | revision, with a `t` behind it for a deletion | mvccpb.KeyValue; of a deletion only the key |
+/// | [#KEY] | revision, followed by `t` for a deletion | mvccpb.KeyValue; only the key for a deletion |
 /// | [#LEASE] | id | leasepb.Lease |
-/// | [#ALARM] | etcdserverpb.AlarmMember | nothing |
+/// | [#ALARM] | etcdserverpb.AlarmMember | empty |
 /// | [#META] | [#FINISHED_COMPACTION], [#SCHEDULED_COMPACTION] | revision |
 /// | | [#STORAGE_VERSION] | text |
 /// | | [#CONSISTENT_INDEX] | index of the last log entry that the database reflects (8) |
@@ -55,7 +56,7 @@ final class EtcdSchema {
 
     private EtcdSchema() {}
 
-    /// The key of a change, big-endian: main revision (8), `_`, sub-revision (8).
+    /// Encodes the bucket key of a change, big-endian: main revision (8), `_`, sub-revision (8).
     static byte[] revision(Revision at, boolean deletion) {
         byte[] key = new byte[deletion ? REVISION_BYTES + 1 : REVISION_BYTES];
         KeyCodec.putLong(key, 0, at.main());
@@ -79,7 +80,7 @@ final class EtcdSchema {
         return new Revision(main, (int) sub);
     }
 
-    /// The record of a change.
+    /// Parses the `KeyValue` that is stored for a change.
     static KeyValue record(byte[] key, byte[] value) throws BoltException {
         try {
             return KeyValue.parseFrom(value);
@@ -102,7 +103,7 @@ final class EtcdSchema {
         return key.length == REVISION_BYTES + 1 && key[REVISION_BYTES] == 't';
     }
 
-    /// A lease with its whole TTL, as etcd keeps it.
+    /// Encodes a lease as etcd stores it, with its full TTL.
     static byte[] lease(long id, long ttlSeconds) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -112,7 +113,9 @@ final class EtcdSchema {
         return bytes.toByteArray();
     }
 
-    /// @param remainingSeconds what is left of the TTL, if etcd has kept that; else 0
+    /// A lease as it is stored in etcd's `lease` bucket.
+    ///
+    /// @param remainingSeconds the remaining TTL if etcd has checkpointed it, otherwise 0
     record Lease(long id, long ttlSeconds, long remainingSeconds) {}
 
     static Lease lease(byte[] value) throws IOException {

@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The write-ahead log of an etcd from 3.4 on: files `SEQUENCE-INDEX.wal`, both numbers in hex,
-/// where the index is that of the first entry in the file. This class only reads.
+/// Reads the write-ahead log of etcd 3.4 and later, and never modifies it. The log consists of
+/// files named `SEQUENCE-INDEX.wal`. Both numbers are hexadecimal, and the index is that of the
+/// first entry in the file.
 final class EtcdWal {
     private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}-[0-7][0-9a-f]{15}\\.wal");
     private static final int INDEX_FROM = 17;
@@ -29,18 +30,19 @@ final class EtcdWal {
     private static final int ENTRY_DATA = 4;
     private static final int SNAPSHOT_INDEX = 1;
 
-    /// Oldest first, never empty.
+    /// The log files, oldest first. The list is never empty.
     private final List<Path> files;
 
     /// Receives the contents of a log in the order in which they were written.
     interface Visitor {
-        /// An entry replaces all earlier ones of the same or a higher index. It may be uncommitted.
+        /// Receives a log entry, which may be uncommitted. It replaces all earlier entries with the
+        /// same or a higher index.
         ///
-        /// @param request an `InternalRaftRequest`; empty for a new leader's entry and for a change
-        ///     of members
+        /// @param request an `InternalRaftRequest`; empty for a new leader's entry and for a
+        ///     membership change
         void entry(long index, ByteString request) throws IOException;
 
-        /// The log may lack the entries up to this index, because a snapshot stands for them.
+        /// Reports that a snapshot covers the entries up to this index, so the log may lack them.
         void snapshot(long index);
     }
 
@@ -60,7 +62,7 @@ final class EtcdWal {
         }
     }
 
-    /// Whether an etcd is running on it: etcd locks the file that it appends to.
+    /// Returns whether a running etcd uses the log. etcd locks the file that it appends to.
     boolean isInUse() throws IOException {
         try (FileChannel newest = FileChannel.open(files.getLast(), StandardOpenOption.READ);
                 FileLock lock = newest.tryLock(0, Long.MAX_VALUE, true)) {
@@ -76,7 +78,7 @@ final class EtcdWal {
         while (first > 0 && firstIndex(files.get(first)) > fromIndex) {
             first--;
         }
-        // etcd deletes files only behind a snapshot.
+        // etcd deletes only log files that a snapshot covers.
         visitor.snapshot(firstIndex(files.get(first)) - 1);
         for (int i = first; i < files.size(); i++) {
             try (WalSegment segment = new WalSegment(files.get(i), i == files.size() - 1)) {

@@ -23,12 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Makes a store of a snapshot: keys with their history, leases with their whole TTL or what etcd had noted as left of it, alarms, users and roles. What
-/// concerns the former cluster itself, its members and its log, is left out.
+/// Builds a Lattice store from a snapshot in etcd's format, restoring it into one keyspace (one
+/// tenant's data). It restores the keys with their history, the leases, the alarms, and the users
+/// and roles. A lease gets the remaining TTL that etcd had checkpointed, or else its full TTL. The
+/// old cluster's members and log state are not restored.
 ///
-/// A file that isn't covered by its SHA-256 may hold anything, so each record is checked.
+/// Every record is validated, because a file whose SHA-256 was not verified may contain anything.
 public final class KeyspaceRestore {
-    /// Leaves room for all writes to come.
+    /// The highest revision that a restore accepts. It leaves room for all future writes.
     private static final long REVISION_MAX = Long.MAX_VALUE / 2;
 
     private final SnapshotFile file;
@@ -43,16 +45,17 @@ public final class KeyspaceRestore {
         this.writer = writer;
     }
 
-    /// What was restored.
+    /// A summary of a completed restore.
     ///
-    /// @param revision the newest
-    /// @param records changes of keys
+    /// @param revision the latest revision of the restored keyspace
+    /// @param records the number of restored key changes
     public record Restored(long revision, long records, long leases, int users) {}
 
-    /// Makes a new store.
+    /// Creates a store from a snapshot.
     ///
-    /// @param directory of the store; doesn't exist yet
-    /// @param bump by how much the revision is raised; what was before is compacted then
+    /// @param directory the directory of the store, which must not exist yet
+    /// @param bump the amount to add to the revision; if it is positive, all earlier revisions are
+    ///     marked as compacted
     /// @throws BoltException if the snapshot is damaged
     public static Restored run(SnapshotFile file, Path directory, int keyspace, long bump)
             throws IOException {
@@ -164,7 +167,7 @@ public final class KeyspaceRestore {
         }
         last = at;
         if (value.length == 0) {
-            // Only notes that there was the revision.
+            // An empty record only marks that the revision existed.
             return;
         }
         KeyValue record = EtcdSchema.record(key, value);

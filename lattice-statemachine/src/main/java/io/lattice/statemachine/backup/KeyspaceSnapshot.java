@@ -20,14 +20,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// A keyspace at one revision, as etcd would have it in its database: keys with their history,
-/// leases, alarms, users and roles, and how far it is compacted.
+/// Writes one keyspace (one tenant's data) at one revision as the contents of an etcd snapshot. The
+/// snapshot holds the keys with their history, the leases, the alarms, the users and roles, and the
+/// compaction state.
 ///
-/// It has all of etcd's buckets, because etcd ends when it uses one that is missing. Those that
-/// describe the cluster are empty: a restore replaces the members, and the restored cluster records
-/// its own version.
+/// It contains all of etcd's buckets, because etcd exits when it uses a bucket that is missing. The
+/// buckets that describe the cluster are empty: a restore replaces the members, and the restored
+/// cluster records its own version.
 ///
-/// A compaction whose leavings aren't all gone yet is in it as one that etcd goes on with when it starts.
+/// If a compaction has not removed all of its history yet, it is recorded as scheduled. etcd
+/// resumes it on startup.
 public final class KeyspaceSnapshot implements BoltWriter.Contents {
     private static final byte[] NOTHING = new byte[0];
 
@@ -36,9 +38,12 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
     private final String storageVersion;
     private final Runnable check;
 
-    /// @param view stays open until the snapshot is written
-    /// @param storageVersion of the etcd whose form it has
-    /// @param check runs before each change of a key; what it throws ends the writing
+    /// Creates the snapshot contents for a keyspace.
+    ///
+    /// @param view the consistent view of the store to read; it must stay open until the snapshot
+    ///     is written
+    /// @param storageVersion the etcd storage version to record in the snapshot
+    /// @param check runs before each key change is written; it can abort the snapshot by throwing
     public KeyspaceSnapshot(ReadView view, int keyspace, String storageVersion, Runnable check) {
         this.view = view;
         this.keyspace = keyspace;
@@ -107,7 +112,7 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
             throw e.getCause();
         }
         if (newest[0] < view.revision(keyspace)) {
-            // A revision without a change: etcd, too, notes it by an empty record.
+            // The latest revision has no stored change. Mark it with an empty record, as etcd does.
             Revision revision = new Revision(view.revision(keyspace), 0);
             writer.put(EtcdSchema.revision(revision, false), NOTHING);
         }

@@ -10,13 +10,17 @@ import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Set;
 
-/// Counts the living keys of a snapshot by their creations and deletions, without keeping them. Of what a compaction has left each key has
-/// one record.
+/// Counts the live keys in an etcd snapshot without holding the keys in memory. It adds one for
+/// each creation and subtracts one for each deletion. In the part of the history that is fully
+/// compacted, each remaining key has exactly one record.
 ///
-/// While a compaction is under way, some of what it is to free is gone and some isn't. Up to its revision living keys are told apart by a
-/// digest. If there are too many of them for the heap, only a part is looked at, and the others by reading the history again.
+/// That does not work for a compaction that was in progress when the snapshot was taken, because
+/// only some of its records are gone. Up to that compaction's revision, live keys are therefore
+/// tracked in a set of digests. If the set outgrows its share of the heap, the keys are partitioned
+/// by digest, and the history is read again for each further partition.
 final class LivingKeys {
-    /// Digests take about 80 bytes each, and may take a quarter of the heap.
+    /// The limit on digests in memory. Each takes about 80 bytes, and they may use a quarter of the
+    /// heap.
     static final int HELD_MAX = (int) Math.min(1 << 28, Runtime.getRuntime().maxMemory() / 4 / 80);
 
     private final SnapshotFile.Meta meta;
@@ -27,7 +31,8 @@ final class LivingKeys {
     private long revision;
     private long settled;
 
-    /// Tells two keys from each other as surely as the whole key.
+    /// The first 128 bits of a key's SHA-256. In practice they identify the key as reliably as the
+    /// key itself.
     private record Digest(long one, long other) {
         static Digest of(byte[] key) {
             MessageDigest sha256 = SnapshotFile.sha256();
@@ -36,26 +41,28 @@ final class LivingKeys {
         }
     }
 
-    /// The keys of whose digest some bits have some value.
+    /// A partition of the keys: those whose digest has the given value in the masked bits.
     private record Part(long mask, long value) {
         boolean has(Digest digest) {
             return (digest.one & mask) == value;
         }
 
-        /// One of its halves.
+        /// Returns one half of this partition.
         Part half(boolean second) {
             long bit = mask + 1;
             return new Part(mask | bit, second ? value | bit : value);
         }
     }
 
-    /// @param heldMax keys that may be held at once
+    /// Creates a counter for one snapshot.
+    ///
+    /// @param heldMax the maximum number of key digests to hold in memory
     LivingKeys(SnapshotFile.Meta meta, int heldMax) {
         this.meta = meta;
         this.heldMax = heldMax;
     }
 
-    /// Takes the records of the history in their order.
+    /// Adds one record of the history. Records must be added in revision order.
     void add(byte[] key, byte[] value) throws IOException {
         revision = EtcdSchema.revision(key).main();
         if (value.length == 0) {
@@ -94,14 +101,14 @@ final class LivingKeys {
         }
     }
 
-    /// The newest revision.
+    /// Returns the latest revision that was added.
     long revision() {
         return revision;
     }
 
-    /// How many keys live, after all records were taken.
+    /// Returns the number of live keys. Call this after all records have been added.
     ///
-    /// @param database to read the history from once more, if need be
+    /// @param database the database from which to read the history again if necessary
     long count(BoltFile database) throws IOException {
         long count = settled + held.size();
         while (!left.isEmpty()) {

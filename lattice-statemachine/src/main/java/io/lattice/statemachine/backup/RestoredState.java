@@ -11,15 +11,17 @@ import java.util.HexFormat;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/// A store made of a snapshot, which a new cluster begins with. It waits in the data directory until the node founds its group with others that
-/// have the same, and becomes the group's folder then:
+/// Manages the on-disk store that a snapshot restore produces and that a new cluster starts from.
+/// The store waits in the data directory until the node founds its Raft group together with other
+/// nodes that restored the same state. Its folder then becomes the group's folder.
 ///
 ///     restored/db/       the store
-///     restored/ORIGIN    what names it: the same on all nodes that restored the same snapshot in the same way
+///     restored/ORIGIN    the identifier of the state, equal on all nodes that restored the same
+///                        snapshot with the same options
 ///
-/// Used by one thread at a time.
+/// Only one thread at a time may use an instance.
 public final class RestoredState {
-    /// Where it waits, below the data directory.
+    /// The folder in the data directory where the restored state waits.
     public static final String FOLDER = "restored";
 
     private static final String UNFINISHED = ".tmp";
@@ -29,9 +31,9 @@ public final class RestoredState {
     private final Path waiting;
     private final Path group;
 
-    /// Creates the state of the group that every cluster has.
+    /// Creates a handle for the restored state of the Raft group that every cluster has.
     ///
-    /// @param group folder of the group that is to begin with it
+    /// @param group the folder of the group that is to start from the state
     public RestoredState(Path dataDirectory, Path group) {
         this(dataDirectory, FOLDER, group);
     }
@@ -41,12 +43,14 @@ public final class RestoredState {
         this.group = group;
     }
 
-    /// Returns the state of a further group, which only `--force-new-cluster` makes.
+    /// Returns a handle for the state of an additional Raft group. Only `--force-new-cluster`
+    /// creates such a state.
     public static RestoredState ofFurtherGroup(Path dataDirectory, Path group) {
         return new RestoredState(dataDirectory, FOLDER + "-" + group.getFileName(), group);
     }
 
-    /// Returns whether a data directory has a state of any group that is waiting to be used.
+    /// Returns whether a data directory holds a restored state of any group that is waiting to be
+    /// used.
     public static boolean isAnyWaiting(Path dataDirectory) throws IOException {
         try (Stream<Path> entries = Files.list(dataDirectory)) {
             return entries.map(entry -> entry.getFileName().toString())
@@ -54,28 +58,28 @@ public final class RestoredState {
         }
     }
 
-    /// Returns whether it is waiting to be used.
+    /// Returns whether this restored state exists and is waiting to be used.
     public boolean isWaiting() {
         return Files.exists(waiting);
     }
 
-    /// Makes a store.
+    /// A callback that creates the store of a restored state.
     ///
-    /// @param <T> what it tells
+    /// @param <T> the type of the result that the callback returns
     @FunctionalInterface
     public interface Maker<T> {
-        /// Makes it in a directory that doesn't exist yet.
+        /// Creates the store in a directory that does not exist yet.
         T make(Path database) throws IOException;
     }
 
-    /// Makes one. If that fails, nothing of it is left.
+    /// Creates a restored state in a data directory. If that fails, no partial state is left.
     ///
-    /// @param origin what names it, see [#origin(byte\[\], int, long)]
+    /// @param origin the identifier of the state; see [#origin(byte\[\], int, long)]
     public static <T> T make(Path dataDirectory, String origin, Maker<T> maker) throws IOException {
         return makeAt(dataDirectory.resolve(FOLDER), origin, maker);
     }
 
-    /// Makes this one. If that fails, nothing of it is left.
+    /// Creates this restored state on disk. If that fails, no partial state is left.
     public <T> T make(String origin, Maker<T> maker) throws IOException {
         return makeAt(waiting, origin, maker);
     }
@@ -100,9 +104,10 @@ public final class RestoredState {
         }
     }
 
-    /// The name of what [KeyspaceRestore] makes of a snapshot.
+    /// Returns the identifier of the state that [KeyspaceRestore] builds from a snapshot with the
+    /// given options.
     ///
-    /// @param digest of its contents
+    /// @param digest the digest of the snapshot's contents
     public static String origin(byte[] digest, int keyspace, long bump) {
         MessageDigest name = SnapshotFile.sha256();
         name.update(digest);
@@ -114,7 +119,8 @@ public final class RestoredState {
         return HexFormat.of().formatHex(name.digest());
     }
 
-    /// What names the state that the group begins or has begun with on this node; empty if that is nothing restored.
+    /// Returns the identifier of the restored state that the group starts or has started from on
+    /// this node. Returns an empty string if there is no such state.
     public String origin() throws IOException {
         for (Path folder : new Path[] {waiting, group}) {
             if (Files.exists(folder.resolve(ORIGIN))) {
@@ -124,7 +130,8 @@ public final class RestoredState {
         return "";
     }
 
-    /// Makes it the group's, if it isn't yet. Before the group has a log.
+    /// Moves the waiting state, if there is one, to the group's folder. Call this before the group
+    /// has a Raft log.
     public void take() throws IOException {
         if (Files.exists(waiting)) {
             FileTrees.createDirectories(folderOf(group));
@@ -142,8 +149,8 @@ public final class RestoredState {
         return waiting.resolveSibling(waiting.getFileName() + UNFINISHED);
     }
 
-    /// Undoes a [#take] after which the node crashed, because it joins the group instead of founding it.
-    /// Before the group has a log.
+    /// Undoes a [#take] that was followed by a crash, for a node that joins the group instead of
+    /// founding it. Call this before the group has a Raft log.
     public void putBack() throws IOException {
         if (Files.exists(group.resolve(ORIGIN)) && !isWaiting()) {
             Files.move(group, waiting);
@@ -152,7 +159,8 @@ public final class RestoredState {
         }
     }
 
-    /// Deletes the waiting state, once the node has another whole copy. A crash leaves all of it or none.
+    /// Deletes the waiting state. Call this once the node has another complete copy. A crash leaves
+    /// either the whole state or none of it.
     public void discard() throws IOException {
         FileTrees.delete(unfinished(waiting));
         if (isWaiting()) {

@@ -14,12 +14,13 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/// A snapshot of etcd or Lattice in a file, or a database that was copied out of etcd's data directory. Snapshots end with the SHA-256 of
-/// what is before it.
+/// An open file in etcd's snapshot format. It is either a snapshot of etcd or Lattice, or a bbolt
+/// database copied from etcd's data directory. A snapshot ends with the SHA-256 of the preceding
+/// bytes; a copied database does not.
 public final class SnapshotFile implements AutoCloseable {
     private static final int DIGEST_BYTES = 32;
 
-    /// Databases have whole sectors.
+    /// The size of a database is always a multiple of this.
     private static final int SECTOR_BYTES = 512;
 
     private static final int CHUNK_BYTES = 1 << 20;
@@ -34,7 +35,7 @@ public final class SnapshotFile implements AutoCloseable {
 
     /// Opens a snapshot.
     ///
-    /// @throws BoltException if the file isn't a snapshot of an etcd, or only a part of one
+    /// @throws BoltException if the file is not an etcd snapshot or is truncated
     public static SnapshotFile open(Path path) throws IOException {
         if (!Files.isRegularFile(path)) {
             throw new BoltException(path + " is no snapshot: found no file there");
@@ -53,7 +54,8 @@ public final class SnapshotFile implements AutoCloseable {
         return path;
     }
 
-    /// Whether it ends with a SHA-256, as a snapshot does and a data directory's database doesn't.
+    /// Returns whether the file ends with a SHA-256. A snapshot does, and a database copied from a
+    /// data directory does not.
     public boolean hasDigest() throws IOException {
         return Files.size(path) % SECTOR_BYTES == DIGEST_BYTES;
     }
@@ -62,10 +64,10 @@ public final class SnapshotFile implements AutoCloseable {
         return database;
     }
 
-    /// The SHA-256 of the contents.
+    /// Computes the SHA-256 of the contents, excluding any trailing digest.
     ///
-    /// @param compare whether the file has to end with it
-    /// @throws BoltException if it should and doesn't
+    /// @param compare whether to verify that the file ends with the computed digest
+    /// @throws BoltException if `compare` is set and the trailing digest is missing or different
     public byte[] digest(boolean compare) throws IOException {
         long bytes = Files.size(path);
         boolean hasDigest = hasDigest();
@@ -101,7 +103,7 @@ public final class SnapshotFile implements AutoCloseable {
         return found;
     }
 
-    /// Computes what a snapshot ends with.
+    /// Returns a SHA-256 `MessageDigest`, the algorithm of a snapshot's trailing digest.
     public static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
@@ -110,15 +112,16 @@ public final class SnapshotFile implements AutoCloseable {
         }
     }
 
-    /// What the bucket `meta` says.
+    /// The contents of the `meta` bucket of an etcd snapshot.
     ///
-    /// @param finished revision of the last compaction that is through, -1 if there is none
-    /// @param scheduled revision of the last one that was begun, -1 if there is none
-    /// @param storageVersion null before etcd 3.6
-    /// @param consistentIndex of the last entry of etcd's log that is applied, 0 if there is none
+    /// @param finished the revision of the last finished compaction, or -1 if there is none
+    /// @param scheduled the revision of the last started compaction, or -1 if there is none
+    /// @param storageVersion the storage version, or null before etcd 3.6
+    /// @param consistentIndex the index of the last applied entry of etcd's log, or 0 if there is
+    ///     none
     record Meta(
             long finished, long scheduled, @Nullable String storageVersion, long consistentIndex) {
-        /// Up to where history is gone or to go.
+        /// Returns the revision up to which the history is compacted or scheduled to be compacted.
         long compactRevision() {
             return Math.max(finished, scheduled);
         }
@@ -142,7 +145,7 @@ public final class SnapshotFile implements AutoCloseable {
                                 consistentIndex[0] =
                                         value.length == Long.BYTES ? KeyCodec.getLong(value, 0) : 0;
                         default -> {
-                            // The term and the members of etcd's Raft group.
+                            // Ignore the term and the members of etcd's Raft group.
                         }
                     }
                 });

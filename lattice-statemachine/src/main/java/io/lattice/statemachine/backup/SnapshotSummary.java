@@ -4,20 +4,22 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
-/// What `snapshot status` says of a snapshot, as etcdutl does.
+/// The figures that the `snapshot status` command reports for a snapshot, as etcdutl does.
 ///
-/// @param hash CRC-32C of all buckets' names, keys and values
-/// @param revision the newest
-/// @param keys how many live
-/// @param bytes of the database
-/// @param version of the storage; empty before etcd 3.6
+/// @param hash the CRC-32C of the names, keys and values of all buckets
+/// @param revision the latest revision
+/// @param keys the number of live keys
+/// @param bytes the size of the database
+/// @param version the storage version; empty before etcd 3.6
 public record SnapshotSummary(int hash, long revision, long keys, long bytes, String version) {
-    /// Reads a whole snapshot, and so checks each page in use.
+    /// Computes the summary by reading the whole snapshot, which also validates every page in use.
     public static SnapshotSummary of(SnapshotFile file) throws IOException {
         return of(file, LivingKeys.HELD_MAX);
     }
 
-    /// @param heldMax keys that may be held at once
+    /// Computes the summary with a given memory limit.
+    ///
+    /// @param heldMax the maximum number of key digests to hold in memory
     static SnapshotSummary of(SnapshotFile file, int heldMax) throws IOException {
         CRC32C crc = new CRC32C();
         SnapshotFile.Meta meta = file.meta();

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Finds writes that an etcd has in its write-ahead log but not in its database `member/snap/db`.
+/// Detects writes that are in etcd's write-ahead log but missing from its database
+/// `member/snap/db`, and that a restore from this database would therefore lose.
 ///
-/// etcd acknowledges a write once it is in the log, and commits its database only every 100 ms or
-/// so. Entries beyond the log's commit index count too, because etcd doesn't sync that index.
+/// etcd acknowledges a write once it is in the log, but commits its database only about every 100
+/// ms. Entries beyond the log's commit index count as writes too, because etcd does not fsync that
+/// index.
 public final class UnappliedWrites {
     /// The field of `InternalRaftRequest` for etcd's v2 store. A bare v2 request has it too.
     private static final int V2 = 2;

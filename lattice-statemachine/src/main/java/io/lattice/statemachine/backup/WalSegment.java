@@ -12,12 +12,12 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the records of one file of etcd's write-ahead log, and checks their checksums.
+/// Reads the records of one file of etcd's write-ahead log, and verifies their checksums.
 ///
-/// A frame is a length (8 bytes, little-endian), a `walpb.Record`, and padding to a multiple of 8.
-/// The highest byte of the length holds the size of the padding. A length of 0 begins the unused
-/// rest of the file. The CRC-32C of each record covers the data of all records so far, and a file's
-/// first record carries that checksum over from the previous file.
+/// A frame consists of a length (8 bytes, little-endian), a `walpb.Record`, and padding to a
+/// multiple of 8 bytes. The highest byte of the length holds the size of the padding. A length of 0
+/// marks the start of the unused rest of the file. The CRC-32C of each record covers the data of
+/// all records so far, and a file's first record carries that checksum over from the previous file.
 final class WalSegment implements AutoCloseable {
     // The fields of walpb.Record, and the type of a record that only holds a checksum.
     private static final int TYPE = 1;
@@ -38,10 +38,12 @@ final class WalSegment implements AutoCloseable {
     private final CRC32C checksum = new CRC32C();
     private long offset;
 
-    /// A record whose checksum is right.
+    /// The type and payload of a log record whose checksum has been verified.
     record Item(long type, ByteString data) {}
 
-    /// @param isLast whether it is the newest file, the only one that may end with a torn write
+    /// Opens a log file.
+    ///
+    /// @param isLast whether this is the newest file, the only one that may end with a torn write
     WalSegment(Path path, boolean isLast) throws IOException {
         this.path = path;
         this.isLast = isLast;
@@ -106,7 +108,8 @@ final class WalSegment implements AutoCloseable {
                         .putInt(0, ~register));
     }
 
-    /// Whether the frame's part of any disk sector is all zeros: etcd's sign of a torn write.
+    /// Returns whether the frame's part of any disk sector is all zeros: etcd's sign of a torn
+    /// write.
     private boolean hasUnwrittenSector(byte[] frame) {
         boolean isZero = true;
         for (int i = 0; i < frame.length; i++) {

@@ -1,5 +1,8 @@
-/// Snapshots of a keyspace as etcd's: what `etcdctl snapshot save` gets, and how a new cluster begins with one. One thread goes through a
-/// snapshot; none of this takes part in applying the log.
+/// Backs up and restores a keyspace (one tenant's data) in etcd's snapshot format. This package
+/// writes the file that `etcdctl snapshot save` receives, and builds the initial store of a new
+/// cluster from such a file.
+///
+/// Each snapshot is processed by one thread. Nothing here takes part in applying the Raft log.
 @NullMarked
 package io.lattice.statemachine.backup;
 

@@ -2,7 +2,8 @@ package io.lattice.statemachine.bbolt;
 
 import java.io.IOException;
 
-/// A file isn't a database of bbolt, or is a damaged one; the message says what was found where.
+/// Signals that a file is not a bbolt database, or is a damaged one. The message says what was
+/// found and where.
 public final class BoltException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -20,11 +20,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a database that nobody writes to, of any page size. What follows its last page isn't looked at, nor are free pages.
+/// Reads a bbolt database file of any page size. The file must not be modified while it is open.
+/// Free pages and any bytes after the last page are ignored.
 ///
-/// A file may hold anything: each page has to be what the one above it says, and keys have to ascend, so that no damage leads in circles.
+/// The contents of the file are not trusted. Each page must match the reference to it in its
+/// parent, and keys must ascend, so that a damaged file cannot cause an endless loop.
 public final class BoltFile implements AutoCloseable {
-    /// Where the second meta page may be: bbolt takes the system's page size.
+    /// The smallest offset at which to search for the second meta page. The offset varies because
+    /// bbolt uses the page size of the system.
     private static final int PAGE_BYTES_MIN = 1 << 10;
 
     private static final int PAGE_BYTES_MAX = 1 << 16;
@@ -34,10 +37,12 @@ public final class BoltFile implements AutoCloseable {
     private final Meta meta;
     private final SortedMap<String, Bucket> buckets = new TreeMap<>();
 
-    /// What the newest whole meta page says.
+    /// The fields of a valid bbolt meta page. The one with the highest transaction id is used.
     private record Meta(int pageBytes, long root, long pages, long transaction) {}
 
-    /// @param root its page; 0 if that is in `inline`
+    /// The location of a bucket's B+tree.
+    ///
+    /// @param root the id of the root page, or 0 if the root is stored in `inline`
     private record Bucket(long root, ByteBuffer inline) {}
 
     private BoltFile(Path path, FileChannel channel) throws IOException {
@@ -58,7 +63,7 @@ public final class BoltFile implements AutoCloseable {
 
     /// Opens a database.
     ///
-    /// @throws BoltException if the file is none, or a part of one
+    /// @throws BoltException if the file is not a bbolt database or is truncated
     public static BoltFile open(Path path) throws IOException {
         FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
         boolean opened = false;
@@ -73,31 +78,32 @@ public final class BoltFile implements AutoCloseable {
         }
     }
 
-    /// Takes the records of a bucket.
+    /// Receives the key-value records of a bucket.
     @FunctionalInterface
     public interface Sink {
-        /// The arrays are the sink's.
+        /// Receives one record. The sink owns both arrays afterwards.
         void accept(byte[] key, byte[] value) throws IOException;
     }
 
-    /// Size of the database, without what may follow it.
+    /// Returns the size of the database in bytes, excluding anything after its last page.
     public long bytes() {
         return meta.pages * meta.pageBytes;
     }
 
-    /// The buckets' names, in order.
+    /// Returns the names of the buckets in sorted order.
     public Iterable<String> buckets() {
         return buckets.keySet();
     }
 
-    /// Whether there is a bucket.
+    /// Returns whether a bucket with the given name exists.
     public boolean has(String bucket) {
         return buckets.containsKey(bucket);
     }
 
-    /// Hands over the records of a bucket by their keys in order; none if there is no such bucket.
+    /// Passes the records of a bucket to the sink in key order. Does nothing if the bucket does not
+    /// exist.
     ///
-    /// @throws BoltException if it comes to a damaged page
+    /// @throws BoltException if a damaged page is found
     public void read(String bucket, Sink sink) throws IOException {
         Bucket found = buckets.get(bucket);
         if (found == null) {
@@ -152,7 +158,7 @@ public final class BoltFile implements AutoCloseable {
         return newest;
     }
 
-    /// The meta page that begins at a byte, null if there is none.
+    /// Returns the meta page that starts at a file offset, or null if there is no valid one.
     private @Nullable Meta meta(long at) throws IOException {
         ByteBuffer page = buffer(HEADER_BYTES + META_BYTES);
         if (!isFilled(page, at)
@@ -174,9 +180,9 @@ public final class BoltFile implements AutoCloseable {
                 : null;
     }
 
-    /// A page with those that belong to it.
+    /// Returns a page together with its overflow pages.
     ///
-    /// @param kinds that it may be of
+    /// @param kinds a bit mask of the page kinds that are allowed
     Page page(long id, int kinds, String of) throws IOException {
         if (id < 2 || id >= meta.pages) {
             throw damaged("%s names page %d of %d".formatted(of, id, meta.pages));
@@ -202,7 +208,7 @@ public final class BoltFile implements AutoCloseable {
                 (target, at) -> fill(target, id, at));
     }
 
-    /// The first bytes of a page.
+    /// Reads the first bytes of a page.
     private ByteBuffer filled(long id, int bytes) throws IOException {
         ByteBuffer page = buffer(bytes);
         fill(page, id, 0);

@@ -21,10 +21,13 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// Writes a database front to back. Its first pages name its last one, so the contents are gone through twice: first to measure, then
-/// to write. In memory there is one page of each level, however many records there are.
+/// Writes a bbolt database sequentially to a stream. The meta pages at the start of the file refer
+/// to its last page, so the contents are traversed twice: first to measure them, then to write
+/// them. Only about one page per tree level is held in memory, regardless of the number of records.
 ///
-///     0 and 1: meta | 2: freelist | leaves, each branch behind its children, bucket by bucket | the leaf with the buckets
+/// The pages are written in this order:
+///
+///     0 and 1: meta | 2: freelist | leaves, each branch after its children, bucket by bucket | the leaf that lists the buckets
 public final class BoltWriter {
     private static final int FREELIST_PAGE = 2;
     private static final int FIRST_PAGE = 3;
@@ -39,33 +42,34 @@ public final class BoltWriter {
         this.buckets = new TreeWriter(pages, PageFormat.BUCKET);
     }
 
-    /// What a database holds.
+    /// Supplies the buckets and records of a database to a [BoltWriter].
     @FunctionalInterface
     public interface Contents {
-        /// Hands everything to the writer, the same each time: buckets by their names in order, records by their keys.
+        /// Passes all contents to the writer, with buckets sorted by name and records sorted by
+        /// key. Every call must pass the same contents.
         void writeTo(BoltWriter writer) throws IOException;
     }
 
-    /// How large a database will be.
+    /// The measured layout of a database, which must be known before its meta pages can be written.
     ///
-    /// @param root page of its buckets
-    /// @param pages how many it has
+    /// @param root the id of the root page, which lists the buckets
+    /// @param pages the total number of pages
     public record Layout(long root, long pages) {
-        /// Its size.
+        /// Returns the size of the database in bytes.
         public long bytes() {
             return pages * PAGE_BYTES;
         }
     }
 
-    /// Measures what [#write] is to write.
+    /// Computes the layout that [#write] needs, without writing anything.
     public static Layout measure(Contents contents) throws IOException {
         return new BoltWriter(null).run(contents);
     }
 
     /// Writes a database.
     ///
-    /// @param layout what [#measure] said of the same contents
-    /// @throws IllegalStateException if the contents are others than those that were measured
+    /// @param layout the result of [#measure] for the same contents
+    /// @throws IllegalStateException if the contents produce a different layout than was measured
     public static void write(Contents contents, Layout layout, OutputStream out)
             throws IOException {
         for (int copy = 0; copy < 2; copy++) {
@@ -80,7 +84,8 @@ public final class BoltWriter {
         }
     }
 
-    /// The copy with the higher transaction counts: the first.
+    /// Builds one of the two meta pages. bbolt uses the copy with the higher transaction id, which
+    /// here is the first.
     private static ByteBuffer meta(Layout layout, int copy) {
         ByteBuffer page = newPages(1);
         PageFormat.putHeader(page, copy, META, 0, 0);
@@ -111,14 +116,14 @@ public final class BoltWriter {
         return new Layout(root, pages.next());
     }
 
-    /// Begins the next bucket.
+    /// Starts the next bucket.
     public void bucket(String name) throws IOException {
         endBucket();
         openName = name.getBytes(StandardCharsets.UTF_8);
         open = new TreeWriter(pages, 0);
     }
 
-    /// Writes the next record of the bucket. The arrays are the writer's from now on.
+    /// Writes the next record of the current bucket. The writer owns both arrays afterwards.
     public void put(byte[] key, byte[] value) throws IOException {
         TreeWriter bucket = open;
         if (bucket == null) {
@@ -135,7 +140,7 @@ public final class BoltWriter {
         open = null;
         ByteBuffer value;
         if (bucket.isEmpty()) {
-            // Page 0: an empty leaf follows.
+            // Root page 0 means an inline bucket. An empty leaf follows in the value.
             value = ByteBuffer.allocate(BUCKET_BYTES + HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
             value.putShort(BUCKET_BYTES + PageFormat.KIND_AT, (short) LEAF);
         } else {
@@ -145,7 +150,8 @@ public final class BoltWriter {
         buckets.put(openName, value.array());
     }
 
-    /// Gives out pages in their order, and writes them unless they are only counted.
+    /// Assigns consecutive page ids and writes the pages. In the measuring pass it only counts
+    /// them.
     static final class Pages {
         private final @Nullable OutputStream out;
         private long next;
@@ -155,7 +161,7 @@ public final class BoltWriter {
             this.next = first;
         }
 
-        /// The page that comes next.
+        /// Returns the id of the next page.
         long next() {
             return next;
         }
@@ -164,7 +170,7 @@ public final class BoltWriter {
             return out != null;
         }
 
-        /// Counts pages that need not be made.
+        /// Advances by `count` pages without writing them, and returns the id of the first.
         long skip(int count) {
             long first = next;
             next += count;

@@ -3,10 +3,11 @@ package io.lattice.statemachine.bbolt;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// A page with those that belong to it, which may say that they are of any size: only its beginning with the table of its entries is
-/// held, and the entries are read one by one.
+/// One bbolt page together with its overflow pages. A page may claim to have any size, so only its
+/// start, with the header and the element table, is held in memory. Keys and values are read one at
+/// a time.
 final class Page {
-    /// What one key or value may take of the heap.
+    /// The limit on the heap that one key or value may take.
     private static final long ENTRY_BYTES_MAX =
             Math.max(32 << 20, Runtime.getRuntime().maxMemory() / 8);
 
@@ -14,21 +15,24 @@ final class Page {
     private final long bytes;
     private final Source source;
 
-    /// Reads what isn't held.
+    /// Reads the parts of a page that are not held in memory.
     interface Source {
-        /// Fills the target with what begins at a byte of the page.
+        /// Fills the target with the bytes that start at offset `at` of the page.
         void fill(ByteBuffer target, long at) throws IOException;
     }
 
-    /// @param head with the whole table, if the page has room for it
-    /// @param bytes of the whole page
+    /// Creates a page of which only the start is in memory.
+    ///
+    /// @param head the start of the page, including the whole element table if that fits in the
+    ///     page
+    /// @param bytes the size of the page including its overflow pages
     Page(ByteBuffer head, long bytes, Source source) {
         this.head = head;
         this.bytes = bytes;
         this.source = source;
     }
 
-    /// One that is held whole.
+    /// Returns a page that is held entirely in memory.
     static Page of(ByteBuffer whole) {
         return new Page(
                 whole,
@@ -38,7 +42,7 @@ final class Page {
                 });
     }
 
-    /// Bytes up to the end of the table.
+    /// Returns the size of the header and the element table in bytes.
     static int tableBytes(ByteBuffer head) {
         return PageFormat.HEADER_BYTES + count(head) * PageFormat.ELEMENT_BYTES;
     }
@@ -55,29 +59,29 @@ final class Page {
         return head.getShort(PageFormat.KIND_AT) == PageFormat.LEAF;
     }
 
-    /// Entries that it says to have.
+    /// Returns the number of elements according to the page header.
     int count() {
         return count(head);
     }
 
-    /// Whether the table of its entries is longer than the page.
+    /// Returns whether the element table extends beyond the end of the page.
     boolean isOverfull() {
         return tableBytes(head) > bytes;
     }
 
-    /// A number in the table.
+    /// Returns the 32-bit number at a page offset within the element table.
     int intAt(int at) {
         return head.getInt(at);
     }
 
-    /// The same.
+    /// Returns the 64-bit number at a page offset within the element table.
     long longAt(int at) {
         return head.getLong(at);
     }
 
-    /// A part of the page.
+    /// Reads a part of the page.
     ///
-    /// @throws BoltException if there is no memory for so much
+    /// @throws BoltException if the length exceeds the memory limit for one key or value
     byte[] read(long from, long length) throws IOException {
         if (length > ENTRY_BYTES_MAX) {
             throw new BoltException(

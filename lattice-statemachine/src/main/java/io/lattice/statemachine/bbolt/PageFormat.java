@@ -2,17 +2,18 @@ package io.lattice.statemachine.bbolt;
 
 import java.nio.ByteBuffer;
 
-/// The layout of pages, all numbers little-endian. A page begins with its number (8 bytes), its kind (2), the number of its
-/// elements (2), and how many further pages belong to it (4).
+/// Defines the on-disk layout of bbolt pages. All numbers are little-endian, and sizes are in
+/// bytes. A page starts with a header: its id (8), its kind (2), its number of elements (2), and
+/// its number of overflow pages (4).
 ///
-/// | kind | behind the header |
+/// | kind | after the header |
 /// |---|---|
-/// | [#META], pages 0 and 1 | magic, version, page size, flags (4 each), root page, sequence, freelist's page, number of pages, transaction (8 each), FNV-1a of these |
-/// | [#LEAF] | elements of flags, offset from the element to its key, length of key and of value (4 each); then keys and values |
-/// | [#BRANCH] | elements of offset, length of key (4 each), child page (8); then keys: each the first of its child |
+/// | [#META], pages 0 and 1 | magic, version, page size, flags (4 each), root page, sequence, freelist page, number of pages, transaction id (8 each), FNV-1a hash of these |
+/// | [#LEAF] | elements of flags, offset from the element to its key, key length and value length (4 each); then keys and values |
+/// | [#BRANCH] | elements of offset, key length (4 each), child page (8); then keys, each the first key of its child |
 ///
-/// A bucket is an element with [#BUCKET]; its value is the page of its root and a sequence (8 each). Where that page is 0, the root
-/// follows in the value.
+/// A bucket is a leaf element with the flag [#BUCKET]. Its value holds the id of its root page and
+/// a sequence (8 each). If that id is 0, the root page follows inline in the value.
 final class PageFormat {
     static final int PAGE_BYTES = 4096;
     static final int HEADER_BYTES = 16;
@@ -24,7 +25,7 @@ final class PageFormat {
     static final int META = 4;
     static final int FREELIST = 16;
 
-    /// Flag of a leaf's element.
+    /// The flag of a leaf element that represents a bucket.
     static final int BUCKET = 1;
 
     static final int MAGIC = 0xED0CDAED;
@@ -34,7 +35,7 @@ final class PageFormat {
     static final int COUNT_AT = 10;
     static final int OVERFLOW_AT = 12;
 
-    /// Of a meta page, from its header's end on.
+    /// The size of a meta page's fields, which follow the page header.
     static final int META_BYTES = 64;
 
     static final int PAGE_SIZE_AT = HEADER_BYTES + 8;
@@ -55,7 +56,7 @@ final class PageFormat {
                 .putInt(OVERFLOW_AT, overflow);
     }
 
-    /// The checksum that a meta page should have.
+    /// Computes the checksum that a meta page should have.
     static long checksum(ByteBuffer meta) {
         long hash = FNV_OFFSET;
         for (int i = HEADER_BYTES; i < CHECKSUM_AT; i++) {

@@ -9,9 +9,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Walks through the pages of one bucket, in the order of its keys.
+/// Traverses the B+tree of one bbolt bucket in key order, and validates each page that it reads.
 final class TreeReader {
-    /// More than any file could have.
+    /// The limit on the tree depth. No valid file can reach it.
     private static final int DEPTH_MAX = 64;
 
     private final BoltFile file;
@@ -20,13 +20,15 @@ final class TreeReader {
     private byte[] last = new byte[0];
     private boolean begun;
 
-    /// Takes the elements of leaves.
+    /// Receives the elements of leaf pages in key order.
     @FunctionalInterface
     interface Elements {
         void accept(byte[] key, byte[] value, boolean isBucket) throws IOException;
     }
 
-    /// @param of the bucket, for messages
+    /// Creates a reader for one bucket.
+    ///
+    /// @param of a description of the bucket for error messages
     TreeReader(BoltFile file, String of, Elements sink) {
         this.file = file;
         this.of = of;
@@ -74,7 +76,7 @@ final class TreeReader {
         }
     }
 
-    /// For keys and values.
+    /// Returns the number of bytes that a page has available for keys and values.
     private long room(Page page, String name) throws BoltException {
         if (page.isOverfull()) {
             throw file.damaged(name + " has more entries than room: " + page.count());
@@ -82,7 +84,8 @@ final class TreeReader {
         return page.bytes() - HEADER_BYTES - (long) page.count() * ELEMENT_BYTES;
     }
 
-    /// Each entry has bytes of its own: else a small file could hold any amount of data.
+    /// Subtracts an entry's size from the available bytes. Entries must not overlap, because a
+    /// small file could otherwise yield any amount of data.
     private long roomBehind(long room, long bytes, String name) throws BoltException {
         if (bytes > room) {
             throw file.damaged("the entries of " + name + " overlap");
@@ -113,10 +116,10 @@ final class TreeReader {
         return HEADER_BYTES + index * ELEMENT_BYTES;
     }
 
-    /// A key or value of an element.
+    /// Reads the key or the value of an element.
     ///
-    /// @param offset from the element to its key
-    /// @param skipped bytes behind that
+    /// @param offset the distance from the element to its key
+    /// @param skipped the number of bytes to skip from the start of the key
     private byte[] bytes(Page page, int element, int offset, int skipped, int length, String name)
             throws IOException {
         long from = element + (offset & 0xffff_ffffL) + (skipped & 0xffff_ffffL);

@@ -12,11 +12,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Writes the pages of one bucket from the leaves up, each branch after its children.
+/// Writes the B+tree of one bbolt bucket from the leaves up, each branch page after its children.
 ///
 /// Every branch has at least two children, whatever the number and the sizes of the keys, because
-/// bbolt panics when it rebalances a node that has no sibling. A page whose minimum of elements
-/// doesn't fit into it continues in overflow pages.
+/// bbolt panics when it rebalances a node that has no sibling. If a page cannot hold its minimum
+/// number of elements, it continues in overflow pages.
 final class TreeWriter {
     private static final int ROOM = PAGE_BYTES - HEADER_BYTES;
     private static final int CHILDREN_MIN = 2;
@@ -32,7 +32,7 @@ final class TreeWriter {
 
     private byte[] last = new byte[0];
 
-    /// A page that has been written, with the lowest key below it.
+    /// A page that has been written, with the lowest key in its subtree.
     private static final class Child {
         private final byte[] firstKey;
         private final long page;
@@ -43,7 +43,9 @@ final class TreeWriter {
         }
     }
 
-    /// @param elementFlags of all elements
+    /// Creates a writer for one tree.
+    ///
+    /// @param elementFlags the flags to set on every leaf element
     TreeWriter(BoltWriter.Pages pages, int elementFlags) {
         this.pages = pages;
         this.elementFlags = elementFlags;

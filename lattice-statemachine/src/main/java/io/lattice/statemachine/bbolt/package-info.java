@@ -1,5 +1,6 @@
-/// Reads and writes files of bbolt, the database in which etcd keeps its state and hands out snapshots. It knows pages, buckets
-/// and records, and nothing of what is in them. Each object belongs to one thread.
+/// Reads and writes bbolt files. bbolt is the embedded database in which etcd stores its state, and
+/// it is also the format of etcd's snapshots. This package handles pages, buckets and records, but
+/// does not interpret their contents. Each object is confined to one thread.
 @NullMarked
 package io.lattice.statemachine.bbolt;
 
