@@ -26,24 +26,28 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Compares what the members of a group store, as etcd's corruption checks do.
+/// Detects data corruption by comparing hashes of the data that the members of a Raft group store,
+/// like etcd's corruption checks. It compares at two times:
 ///
-/// - Before this node serves the group: if its data differs, and no majority has the same, it stays a voter that isn't served.
-/// - While it leads, in rounds over all data: members that differ from the majority get the tenant's alarm CORRUPT, or, if
-///   there is no majority, the member 0, which stands for the whole cluster.
+/// - Before this node serves the group. If the node's data differs from another member's and no
+///   majority shares its hash, the node remains a voter but does not serve clients.
+/// - Periodically while this node is the leader, in rounds that cover all data. The leader raises
+///   the tenant's CORRUPT alarm for each member that differs from the majority. If there is no
+///   majority, it raises the alarm for member ID 0, which stands for the whole cluster.
 ///
-/// Started and closed once.
+/// An instance is started once and closed once.
 public final class CorruptionCheck implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CorruptionCheck.class);
 
-    /// A start isn't held up for longer; the leader's rounds come to the rest.
+    /// Limit on how long the comparison delays startup. The leader's rounds cover the remaining
+    /// data.
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final Duration RETRY = Duration.ofSeconds(1);
     private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /// For each part this thread rests so many times as long as it took to read it: a hundredth of a processor is used at the
-    /// most.
+    /// The pause after each part of the data, as a multiple of the time it took to read the part.
+    /// This limits the check to 1% of one processor.
     private static final int REST = 100;
 
     private final String groupName;
@@ -56,15 +60,17 @@ public final class CorruptionCheck implements AutoCloseable {
     private final Thread thread =
             Thread.ofVirtual().name("lattice-corruption-check").unstarted(this::run);
 
-    /// When members are compared.
+    /// Configures when the members' data is compared.
     ///
-    /// @param atStart whether before this node serves
-    /// @param interval how long the leader pauses between two rounds; 0: there are none
+    /// @param atStart whether to compare before this node serves clients
+    /// @param interval the leader's pause between two rounds; 0 disables the rounds
     public record Settings(boolean atStart, Duration interval) {}
 
-    /// @param tenants asked in each round, since they may change
-    /// @param scans reads what is compared
-    /// @param died told if comparing fails for a reason that nobody expects
+    /// Creates the check for one group.
+    ///
+    /// @param tenants supplies the tenants; called in each round, because they may change
+    /// @param scans runs the reads of the data to compare
+    /// @param died called if the check fails unexpectedly
     public CorruptionCheck(
             String groupName,
             GroupHandle group,
@@ -81,12 +87,13 @@ public final class CorruptionCheck implements AutoCloseable {
         group.hashBy(hashes);
     }
 
-    /// Begins to compare, once this node has all that was acknowledged before.
+    /// Starts the check. Call it once this node has applied all previously acknowledged writes.
     public void start() {
         thread.start();
     }
 
-    /// Completes when this node may serve; never if it is closed before.
+    /// Returns a future that completes when this node may serve clients. It never completes if the
+    /// check is closed first.
     public CompletableFuture<Void> sound() {
         return sound;
     }
@@ -105,9 +112,9 @@ public final class CorruptionCheck implements AutoCloseable {
                 }
             }
         } catch (InterruptedException e) {
-            LOG.debug("group {} is compared no more", groupName, e);
+            LOG.debug("the corruption check of group {} has stopped", groupName, e);
         } catch (RuntimeException | Error e) {
-            // The store closes under our feet when the node stops.
+            // The store is closed concurrently when the node stops.
             if (!thread.isInterrupted()) {
                 died.accept(e);
             }
@@ -140,7 +147,7 @@ public final class CorruptionCheck implements AutoCloseable {
         }
     }
 
-    /// What speaks against serving; null if nothing.
+    /// Returns the difference that prevents this node from serving, or null if there is none.
     private @Nullable String difference() throws InterruptedException, ExecutionException {
         long end = System.nanoTime() + START_NANOS;
         String self = group.view().raftId();
@@ -150,8 +157,8 @@ public final class CorruptionCheck implements AutoCloseable {
                 MemberHashes.Compared found = hashes.compare(tenant.keyspace(), part, false);
                 Votes votes = found.votes();
                 if (votes.hashes().size() == 1 && !(part instanceof DataPart.Users)) {
-                    // Nobody else can tell, and so it would be with the next part. Of users and
-                    // roles older nodes can't tell.
+                    // No other member returned a hash, and the next part would be no different.
+                    // Users and roles are an exception, because older nodes cannot hash them.
                     return null;
                 }
                 if (!votes.agree() && !votes.isRight(self)) {
@@ -179,7 +186,7 @@ public final class CorruptionCheck implements AutoCloseable {
         }
     }
 
-    /// Who can't read its own data is to be compared by others.
+    /// Gives up leadership if this node cannot read its own data, so that another node checks it.
     private void giveUpLeadershipIfDamaged(Exception failure) {
         if (failure.getCause() instanceof DamagedStoreException && group.view().isReadyLeader()) {
             LOG.error("group {}: this node's data is damaged, another is to lead", groupName);
@@ -204,7 +211,8 @@ public final class CorruptionCheck implements AutoCloseable {
         }
     }
 
-    /// What is known to differ needn't be compared.
+    /// Returns whether to skip a tenant: it already has a CORRUPT alarm, or the store is
+    /// unavailable.
     private boolean isCorrupt(Tenant tenant) {
         try (ReadView view = group.store().view()) {
             return view.alarms(tenant.keyspace()).stream()
@@ -260,7 +268,7 @@ public final class CorruptionCheck implements AutoCloseable {
                         });
     }
 
-    /// Compares no more.
+    /// Stops the check.
     @Override
     public void close() {
         thread.interrupt();

@@ -25,56 +25,63 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What a part of a tenant's data hashes to on this node, for others, and on all members, for this one. One thread compares;
-/// others are answered on any.
+/// Computes and collects the hashes for the corruption check. It hashes a part of a tenant's data
+/// on this node when another member requests it, and it gathers all members' hashes of a part when
+/// this node runs the comparison.
+///
+/// Only one thread runs comparisons. Requests from other members are served on any thread.
 final class MemberHashes implements DataHasher {
     private static final Logger LOG = LoggerFactory.getLogger(MemberHashes.class);
 
-    /// Some milliseconds of reading.
+    /// Limit on the records in one part. Reading that many takes a few milliseconds.
     private static final int RECORDS_MAX = 5_000;
 
     private static final long BYTES_MAX = 1 << 20;
 
-    /// So many times as much may be in a part here that was as large elsewhere.
+    /// The factor by which a part that another member chose may exceed the size limits on this
+    /// node.
     private static final int MORE_MAX = 50;
 
-    /// A member that takes longer is left out, and not asked again for a while.
+    /// Timeout for a member's hash. A slower member is left out and is not asked again for a while.
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /// What sound data hashes to once in four billion parts.
+    /// The hash reported for unreadable data. Intact data has this hash once in four billion parts.
     private static final int OF_DAMAGE = 0xDA4A6ED;
 
     private final GroupHandle group;
     private final FairExecutor scans;
     private volatile boolean served;
 
-    /// Until when members aren't asked. Only the thread that compares touches it.
+    /// The time until which each unresponsive member is skipped. Used only by the comparing thread.
     private final Map<String, Long> silent = new HashMap<>();
 
-    /// @param scans reads what is hashed
+    /// Creates the hasher for one group.
+    ///
+    /// @param scans runs the reads of the data to hash
     MemberHashes(GroupHandle group, FairExecutor scans) {
         this.group = group;
         this.scans = scans;
     }
 
-    /// What members have.
+    /// The result of comparing one part of the data across the members.
     ///
-    /// @param rest what comes behind the part that was compared, null if nothing
-    /// @param nanos that this node took to read it
-    /// @param votes without those that couldn't tell, and, if so asked, those that aren't served
+    /// @param rest the data that follows the compared part, or null if there is none
+    /// @param nanos the time that this node took to read the part
+    /// @param votes the members' hashes, excluding members that could not provide one and, if
+    ///     requested, members that do not serve clients
     record Compared(@Nullable DataPart rest, long nanos, Votes votes) {}
 
-    /// This node's own hash.
+    /// This node's hash of a part, with the request that asks other members to hash the same part.
     private record Own(HashRequest request, DataHash.Hashed hashed, long compacted, long nanos) {}
 
-    /// From now on this node's data answers clients, so that others count it.
+    /// Marks this node as serving clients, so that other members count its hashes.
     void serve() {
         served = true;
     }
 
-    /// Waits until this node has what the asking one has.
+    /// Hashes a part for another member, after a read index shows that this node has caught up.
     @Override
     public void hash(HashRequest request, Consumer<HashReply> callback) {
         Executor lane = scans.of(request.getKeyspace());
@@ -155,11 +162,11 @@ final class MemberHashes implements DataHasher {
                 : new DataPart.Changes(request.getFirstChange(), request.getEndChange());
     }
 
-    /// Compares the beginning of a part on all members. A difference is looked at twice: the second time changes count only
-    /// if they have to be there.
+    /// Compares the beginning of a part on all members. If the hashes differ, the comparison is
+    /// repeated. The second attempt hashes only those changes that every member must have.
     ///
-    /// @param servedOnly whether members count that aren't served
-    /// @throws ExecutionException if this node's data can't be read
+    /// @param servedOnly whether to ignore members that do not serve clients
+    /// @throws ExecutionException if this node's data cannot be read
     Compared compare(int keyspace, DataPart part, boolean servedOnly)
             throws InterruptedException, ExecutionException {
         Compared found = compare(keyspace, part, servedOnly, false);
@@ -220,7 +227,7 @@ final class MemberHashes implements DataHasher {
                             .setRevision(revision)
                             .setExact(exact);
             switch (hashed.part()) {
-                // A node that doesn't know of users here can't tell anything of such a revision.
+                // A node that cannot hash users responds "unknown" to such a high revision.
                 case DataPart.Users(var users) ->
                         request.setAuthRevision(users).setRevision(Long.MAX_VALUE);
                 case DataPart.Keys(var first, var end) -> request.setFirstKey(first).setEndKey(end);

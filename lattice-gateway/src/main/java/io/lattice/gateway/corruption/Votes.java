@@ -7,23 +7,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Who has which hash of the same data. As in etcd, those are right that are a majority of all members, silent ones counted.
+/// The hashes that the members of a Raft group reported for the same data. As in etcd, a hash is
+/// considered correct if a majority of all members reported it. Members that did not respond count
+/// toward the total.
 ///
-/// @param members how many there are
-/// @param hashes of those that could tell
+/// @param members the total number of members
+/// @param hashes the hash from each member that provided one, by Raft ID
 record Votes(int members, Map<String, Integer> hashes) {
-    /// Whether nobody has another hash than somebody else.
+    /// Returns whether all reported hashes are equal.
     boolean agree() {
         return new HashSet<>(hashes.values()).size() <= 1;
     }
 
-    /// Whether a member has the hash of the majority.
+    /// Returns whether a member reported the majority's hash.
     boolean isRight(String member) {
         Integer right = ofMajority();
         return right != null && right.equals(hashes.get(member));
     }
 
-    /// Those that differ from the majority. None if there is no majority: then nobody can tell who is wrong.
+    /// Returns the members whose hash differs from the majority's. Returns none if there is no
+    /// majority, because it is then unknown which members are wrong.
     Set<String> odd() {
         Integer right = ofMajority();
         return right == null

@@ -1,6 +1,9 @@
-/// Finds out whether the members of a group store the same, by itself: before this node serves, and again and again while it
-/// leads. Each group has a virtual thread for it, which reads on the scan threads and rests far longer than it reads. Nothing
-/// here changes data; what is found becomes etcd's alarm CORRUPT.
+/// Automatically checks that the members of a Raft group store the same data. The check runs before
+/// this node serves clients, and periodically while it is the leader.
+///
+/// Each group has a virtual thread for the check. It reads on the scan threads (the pool for long
+/// reads) and sleeps far longer than it reads. This package never changes data. It reports a
+/// mismatch through etcd's CORRUPT alarm.
 @NullMarked
 package io.lattice.gateway.corruption;
 

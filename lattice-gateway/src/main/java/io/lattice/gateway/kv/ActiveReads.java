@@ -6,8 +6,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/// The reads of a node whose answers are made while their clients take them, and the memory for them. Each keeps a view of the
-/// store open, and what it shows from being compacted away.
+/// Tracks a node's chunked reads in flight and provides the memory budget for them. A chunked read
+/// produces its response incrementally, as the client reads it. Each one holds a view (a consistent
+/// snapshot) of the store open, which keeps compaction from removing the data in that view.
 ///
 /// Thread-safe.
 public final class ActiveReads {
@@ -16,18 +17,20 @@ public final class ActiveReads {
     private final ResponseMemory memory;
     private final Set<ChunkedRead> open = ConcurrentHashMap.newKeySet();
 
-    /// @param timer looks after them once a second
+    /// Creates an empty registry of reads.
+    ///
+    /// @param timer polls the reads and the memory budget once a second
     public ActiveReads(ResponseMemory memory, ScheduledExecutorService timer) {
         this.memory = memory;
         var _ = timer.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
     }
 
-    /// Shared with all that clients take slowly.
+    /// Returns the memory budget, which is shared by all responses that clients read slowly.
     public ResponseMemory memory() {
         return memory;
     }
 
-    /// What each may take for sorting.
+    /// Returns the number of bytes that each read may use for sorting.
     long sortBytes() {
         return memory.bytesMax() / 4;
     }
@@ -40,7 +43,7 @@ public final class ActiveReads {
         open.remove(read);
     }
 
-    /// Reads that have a view open.
+    /// Returns the number of reads that have a view open.
     public int open() {
         return open.size();
     }

@@ -22,18 +22,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A read whose answer is made while its client takes it. It claims memory, opens a view of the store, and then sends a part
-/// whenever the transport has room. Between two steps it holds no thread.
+/// A read that produces its response incrementally, as the client reads it. The read claims memory,
+/// opens a view (a consistent snapshot) of the store, and then sends one part whenever the
+/// transport is writable. It works in steps and holds no thread between them.
 ///
-/// Steps run on the tenant's lane of the scan threads, one at a time. Whoever has news for it wakes it: the transport that has
-/// room, the client that goes, the memory that is there.
+/// Steps run one at a time on the tenant's lane, which is its queue in the thread pool for long
+/// reads. The read is woken when the transport becomes writable, the client goes away, or the
+/// memory is granted.
 abstract class ChunkedRead implements ResponseMemory.Holder {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkedRead.class);
 
-    /// What parts aim at. A record that is larger comes alone.
+    /// The target size of a part. A larger record is sent in a part of its own.
     static final int PART_BYTES = 128 << 10;
 
-    /// After so much others have their turn.
+    /// The number of parts after which a step yields to other reads.
     private static final int PARTS_A_STEP = 8;
 
     private final ServerCallStreamObserver<?> call;
@@ -42,13 +44,13 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     private final long claimedBytes;
     private final AtomicInteger wakes = new AtomicInteger();
 
-    /// Why it ends before its answer does.
+    /// The reason for ending the read before its response is complete, or null.
     private volatile @Nullable Status cutOff;
 
-    /// The client has taken everything, or will take nothing more.
+    /// Whether the client has read everything or will read nothing more.
     private volatile boolean gone;
 
-    // Of the step that runs.
+    // The state of the running step.
     private ResponseMemory.@Nullable Claim claim;
     private @Nullable ReadView view;
     private volatile @Nullable StateStore store;
@@ -56,11 +58,11 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     private boolean awaitsClient;
     private boolean over;
 
-    /// What reads of a tenant are made with.
+    /// The dependencies and limits that the reads of one tenant need.
     ///
-    /// @param lane runs the steps
-    /// @param recordBytesMax of the largest record
-    /// @param caller who may read only what its roles allow
+    /// @param lane runs the steps of the reads
+    /// @param recordBytesMax the size of the largest possible record
+    /// @param caller the client, which may read only what its roles allow
     record ReadContext(
             GroupHandle group,
             Headers headers,
@@ -69,7 +71,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
             ActiveReads reads,
             int recordBytesMax,
             Caller caller) {
-        /// The same for a call.
+        /// Returns a copy of this context for the given caller.
         ReadContext of(Caller who) {
             return new ReadContext(group, headers, keyspace, lane, reads, recordBytesMax, who);
         }
@@ -79,7 +81,9 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         }
     }
 
-    /// @param sortBytes heap that is needed beside a part on its way
+    /// Creates a read, which does nothing until it is woken.
+    ///
+    /// @param sortBytes the heap needed for sorting, in addition to the part in flight
     ChunkedRead(
             ServerCallStreamObserver<?> call,
             ReadContext context,
@@ -91,15 +95,16 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         this.claimedBytes = 2 * PART_BYTES + context.recordBytesMax + sortBytes;
     }
 
-    /// Begins to read.
+    /// Starts reading.
     ///
-    /// @param query good until the read is over
+    /// @param query remains valid until the read ends
     abstract void open(QueryExecutor query);
 
-    /// Sends the next part; false if there is none.
+    /// Sends the next part. Returns false if no part is left.
     abstract boolean sendNext() throws IOException;
 
-    /// Has it read what is stored now, however long it waits for memory. Before it is woken.
+    /// Opens the view immediately, so that the read sees the current state however long it waits
+    /// for memory. Must be called before the read is woken.
     final void keepView() {
         StateStore current = context.group.store();
         view = current.view();
@@ -107,14 +112,14 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         context.reads.add(this);
     }
 
-    /// Goes on, soon. Any thread.
+    /// Schedules the next step. May be called from any thread.
     final void wake() {
         if (wakes.getAndIncrement() == 0) {
             submit();
         }
     }
 
-    /// The call is over for the client, however it ended. Any thread.
+    /// Notifies the read that the call has ended, for any reason. May be called from any thread.
     final void close() {
         gone = true;
         wake();
@@ -131,7 +136,8 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         wake();
     }
 
-    /// Ends the read if the store is to be replaced, which waits for all views.
+    /// Ends the read if the store is about to be replaced, because the replacement waits for all
+    /// views to close.
     final void poll() {
         if (isStoreGone()) {
             cutOff = ErrorMapper.status(new StoreUnavailableException("it is being replaced"));
@@ -139,7 +145,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         }
     }
 
-    /// Whether the next step ends the read.
+    /// Returns whether the next step will end the read.
     final boolean isStopped() {
         return gone || cutOff != null;
     }
@@ -153,7 +159,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         try {
             context.lane.execute(this::run);
         } catch (RejectedExecutionException e) {
-            // Only ends, which is quick.
+            // This step only ends the read, so it is quick.
             cutOff = ErrorMapper.status(e);
             run();
         }
@@ -164,7 +170,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         try {
             step();
         } catch (ReadStoppedException e) {
-            // Whoever stopped it has woken it, too.
+            // The thread that stopped the read has also woken it.
             LOG.trace("a read was stopped", e);
         } catch (IOException | RuntimeException e) {
             fail(ErrorMapper.status(e));
@@ -179,7 +185,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         Status reason = cutOff;
         if (gone) {
             end();
-            // Not earlier: what was sent last is still on its way until then.
+            // Release only here, because the last part is in flight until the call closes.
             if (claim != null) {
                 claim.release();
             }
@@ -230,7 +236,8 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         }
     }
 
-    /// Tells the client. One that takes nothing would hear of it behind what was sent before, which is dropped.
+    /// Fails the call. A client that is not reading would see the error only after the data already
+    /// sent, so its stream is reset and that data is dropped.
     private void fail(Status status) {
         boolean stuck = over || (opened && !call.isReady());
         if (!over) {

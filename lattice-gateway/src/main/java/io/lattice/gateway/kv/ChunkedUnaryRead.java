@@ -13,15 +13,20 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The one answer of a call, too large to be held: announced with its length, and written part by part.
+/// Sends the single response of a unary call when that response is too large to hold in memory. It
+/// announces the message's total length first, and then writes the message part by part as the
+/// client reads it.
 final class ChunkedUnaryRead extends ChunkedRead {
     private final ServerCallStreamObserver<?> call;
     private final BiFunction<QueryExecutor, BooleanSupplier, LongAnswer> question;
     private @Nullable LongAnswer answer;
     private @Nullable PartWriter writer;
 
-    /// @param question asked once there is memory for the answer, and told when it isn't wanted any more
-    /// @param sortBytes heap that the answer may take for sorting
+    /// Creates the read.
+    ///
+    /// @param question runs the query once memory is granted; its second argument reports whether
+    ///     the response is no longer wanted
+    /// @param sortBytes the heap that the response may use for sorting
     ChunkedUnaryRead(
             ServerCallStreamObserver<?> call,
             ReadContext context,
@@ -45,7 +50,8 @@ final class ChunkedUnaryRead extends ChunkedRead {
         writer = message.writer(ProtobufParts::new, JsonParts::new);
     }
 
-    /// The method's marshaller takes both kinds of message.
+    /// Passes the message to gRPC. The cast is safe because the method's marshaller accepts both
+    /// ordinary and long messages.
     @SuppressWarnings("unchecked")
     private void give(LongMessage message) {
         ((StreamObserver<Object>) (StreamObserver<?>) call).onNext(message);

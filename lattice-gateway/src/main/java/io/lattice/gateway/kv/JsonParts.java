@@ -9,11 +9,13 @@ import io.lattice.statemachine.query.AnswerPart;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
-/// In JSON a part is what is printed of a message with some of the fields, without the brackets that belong to the whole.
+/// Writes a large response as JSON, one part at a time. Each part is printed as a message that has
+/// only some of the fields. The braces and brackets that belong to the whole response are then
+/// stripped from it.
 final class JsonParts implements PartWriter {
     private final Consumer<String> target;
 
-    /// For each response that has begun and not ended, whether its list has begun: of key-values, or of responses.
+    /// For each unfinished response, whether its list of key-values or nested responses is open.
     private final ArrayDeque<Boolean> open = new ArrayDeque<>();
 
     JsonParts(Consumer<String> target) {
@@ -49,15 +51,15 @@ final class JsonParts implements PartWriter {
                 });
     }
 
-    /// What stands before an operation's response in that of a transaction.
+    /// Returns the text that precedes an operation's response within a transaction's response.
     private String operation(AnswerPart.Start start) {
         String name = ResponseOp.getDescriptor().findFieldByNumber(start.field()).getName();
         return item("\"responses\":[") + "{\"" + name + "\":";
     }
 
-    /// What stands before an item of the list of the response that began last.
+    /// Returns the text that precedes an item in the list of the innermost open response.
     ///
-    /// @param begin of the list
+    /// @param begin the text that opens the list
     private String item(String begin) {
         return open.pop() ? begun(",") : begun("," + begin);
     }
@@ -67,7 +69,7 @@ final class JsonParts implements PartWriter {
         return text;
     }
 
-    /// A message without its brackets.
+    /// Returns the JSON of a message without its outer braces.
     private static String fields(MessageOrBuilder message) {
         String text = JsonText.of(message);
         return text.substring(1, text.length() - 1);

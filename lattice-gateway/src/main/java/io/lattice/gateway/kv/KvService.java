@@ -52,8 +52,9 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// etcdserverpb.KV. Mutations go through the proposer, reads through the read index unless they are serializable. Each call is
-/// about its tenant's keyspace.
+/// Implements etcd's KV gRPC service (`etcdserverpb.KV`). Writes are proposed to Raft. Reads wait
+/// for a read index unless they are serializable. Each call operates on its tenant's keyspace, the
+/// isolated set of keys and revisions that belongs to that tenant.
 public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final GroupHandle group;
     private final RequestLimits limits;
@@ -61,12 +62,14 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final LinearizableGate gate;
     private final IntFunction<ChunkedRead.ReadContext> newPlace;
 
-    /// Where the reads of a keyspace run.
+    /// The read context of each keyspace.
     private final Map<Integer, ChunkedRead.ReadContext> places = new ConcurrentHashMap<>();
 
+    /// Creates the service for one Raft group.
+    ///
     /// @param scans runs reads that may take long
-    /// @param reads those under way whose clients take their time
-    /// @param gate what claims to be linearizable has to pass it
+    /// @param reads tracks the reads in flight whose responses are produced as clients read them
+    /// @param gate the check that linearizable requests must pass
     public KvService(
             GroupHandle group,
             Headers headers,
@@ -91,7 +94,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                                 Caller.UNKNOWN);
     }
 
-    /// The generated binding, but for what may answer with a [LongMessage] and controls its stream.
+    /// Returns the generated service binding, with custom bindings for the methods that may respond
+    /// with a [LongMessage] and need to control their stream.
     @Override
     public ServerServiceDefinition bindService() {
         return ServiceMethods.map(
@@ -109,10 +113,12 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                         });
     }
 
-    /// A method that controls its call's stream.
+    /// A service method that controls the transport stream of its call.
     @FunctionalInterface
     private interface Reading<Q, A> {
-        /// @param stream null if the answer has to be made at once
+        /// Serves one request.
+        ///
+        /// @param stream null if the response must be built in one piece
         void serve(Q request, StreamObserver<A> observer, @Nullable StreamControl stream);
     }
 
@@ -138,7 +144,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 });
     }
 
-    /// For other services of this node, which ask for little.
+    /// Serves a range for another service of this node. Such requests are small, so the response is
+    /// built in one piece.
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
         range(request, observer, null);
@@ -172,7 +179,9 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 stream == null ? StreamControl.NONE : stream);
     }
 
-    /// @param stream null if the answer has to be made at once
+    /// Serves a read, after waiting for a read index unless the read is serializable.
+    ///
+    /// @param stream null if the response must be built in one piece
     private <A extends MessageLite> void read(
             ReadRequest<A> question,
             boolean serializable,
@@ -212,7 +221,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         gate.await(read, refused);
     }
 
-    /// As [#range(RangeRequest, StreamObserver)].
+    /// Serves a put for another service of this node, like [#range(RangeRequest, StreamObserver)].
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> observer) {
         put(request, observer, null);
@@ -231,7 +240,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                         : new CommandResponder<>(new Reply<>(observer)));
     }
 
-    /// As [#range(RangeRequest, StreamObserver)].
+    /// Serves a delete for another service of this node, like
+    /// [#range(RangeRequest, StreamObserver)].
     @Override
     public void deleteRange(
             DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
@@ -252,12 +262,12 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                         : new CommandResponder<>(new Reply<>(observer)));
     }
 
-    /// Answers a write. If its answer is too large to be made while it is applied, it is made while the client takes it, from what is
-    /// stored right after.
+    /// Creates the responder for a write. If the response is too large to build while the write is
+    /// applied, it is built as the client reads it, from the state right after the write.
     ///
-    /// @param stream null if the answer is small
+    /// @param stream null if the response is small
     /// @param write puts the request into a command
-    /// @param sorts whether the answer may have to be sorted
+    /// @param sorts whether the response may need sorting
     private <A extends MessageLite> CommandResponder<A> answer(
             StreamObserver<A> observer,
             @Nullable StreamControl stream,
@@ -298,7 +308,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 });
     }
 
-    /// As [#range(RangeRequest, StreamObserver)].
+    /// Serves a transaction for another service of this node, like
+    /// [#range(RangeRequest, StreamObserver)].
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
         txn(request, observer, null);
@@ -331,7 +342,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                         : answer(observer, stream, command -> command.setTxn(request), true));
     }
 
-    /// Answers the txn of another service of this node.
+    /// Creates the responder for a transaction from another service of this node.
     private CommandResponder<TxnResponse> wholeAnswer(
             TxnRequest request, StreamObserver<TxnResponse> observer) {
         Reply<TxnResponse> reply = new Reply<>(observer);
@@ -366,8 +377,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                         }));
     }
 
-    /// Answers when what was compacted is gone, as long as that takes and the client waits: a timeout would tell it that nothing
-    /// was compacted.
+    /// Responds once the compacted data is physically removed. There is no timeout while the client
+    /// waits, because a timeout would suggest that nothing was compacted.
     private static void answer(
             CompactionResponse response,
             CompletableFuture<Void> done,
@@ -393,7 +404,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         }
     }
 
-    /// The command as it may go into the log, or null if it may not: then that is answered.
+    /// Returns the command, ready to be proposed. If the command is refused, sends the error and
+    /// returns null.
     private @Nullable Command checked(
             Command.Builder command,
             @Nullable Refusal refusal,

@@ -5,9 +5,11 @@ import io.lattice.gateway.wire.StreamControl;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Counts the answer of a write, which is there when the write is applied, until its client has taken it. Thread-safe.
+/// Counts a write's large response against the tenant's response memory until the client has read
+/// it. The response already exists once the write is applied, so it cannot wait for memory.
+/// Thread-safe.
 final class LargeResponse {
-    /// Smaller ones aren't counted.
+    /// Smaller responses are not counted.
     private static final int BYTES_MIN = 64 << 10;
 
     private final ResponseMemory.Account memory;
@@ -15,13 +17,16 @@ final class LargeResponse {
     private final AtomicReference<ResponseMemory.@Nullable Claim> claim = new AtomicReference<>();
     private volatile boolean closed;
 
-    /// @param stream of the call, which is ended if the client takes nothing while others need the memory
+    /// Creates the accounting for one call.
+    ///
+    /// @param stream the call's stream, which is reset if the client reads nothing while other
+    ///     calls need the memory
     LargeResponse(ResponseMemory.Account memory, StreamControl stream) {
         this.memory = memory;
         this.stream = stream;
     }
 
-    /// The answer is about to be sent.
+    /// Counts the response, which is about to be sent.
     void note(int bytes) {
         if (bytes >= BYTES_MIN) {
             claim.set(memory.note(bytes, () -> stream.reset(false)));
@@ -31,7 +36,7 @@ final class LargeResponse {
         }
     }
 
-    /// The client has taken everything, or has gone. Perhaps twice.
+    /// Releases the memory when the client has read everything or has gone. May be called twice.
     void close() {
         closed = true;
         release();

@@ -3,13 +3,17 @@ package io.lattice.gateway.kv;
 import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/// Tells a [ChunkedRead], once a call needs one, what happens to the call. Made while the call begins; any thread.
+/// Forwards a gRPC call's events (writable, cancelled, closed) to a [ChunkedRead], if the call
+/// turns out to need one. It must be created while the call starts, because it registers the call's
+/// handlers. It may then be used from any thread.
 final class PacedCall {
     private final Runnable onClose;
     private volatile @Nullable ChunkedRead read;
     private volatile boolean closed;
 
-    /// @param onClose runs when the client has taken the answer, or has gone; perhaps twice
+    /// Registers the handlers on the call.
+    ///
+    /// @param onClose runs when the client has read the response or has gone; may run twice
     PacedCall(ServerCallStreamObserver<?> call, Runnable onClose) {
         this.onClose = onClose;
         call.setOnReadyHandler(this::ready);
@@ -17,7 +21,7 @@ final class PacedCall {
         call.setOnCloseHandler(this::close);
     }
 
-    /// Whether the call is over for the client.
+    /// Returns whether the call has been closed or cancelled.
     boolean isClosed() {
         return closed;
     }
@@ -30,7 +34,7 @@ final class PacedCall {
         }
     }
 
-    /// The transport has room.
+    /// Wakes the read when the transport becomes writable.
     private void ready() {
         ChunkedRead begun = read;
         if (begun != null) {

@@ -3,7 +3,8 @@ package io.lattice.gateway.kv;
 import io.lattice.statemachine.query.AnswerPart;
 import java.io.IOException;
 
-/// Writes the parts of a long answer in one of its forms, byte for byte as if the answer were written at once.
+/// Writes a large response part by part in one encoding, either protobuf or JSON. The output is
+/// byte for byte the same as if the response were written in one piece.
 interface PartWriter {
     void write(AnswerPart part) throws IOException;
 }

@@ -10,11 +10,13 @@ import io.lattice.statemachine.query.LongAnswer;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/// In protobuf's encoding a message is its fields one after the other, so parts of it are messages with some of the fields.
+/// Writes a large response in protobuf encoding, one part at a time. An encoded protobuf message is
+/// the concatenation of its fields, so each part is written as a message that has only some of the
+/// fields.
 final class ProtobufParts implements PartWriter {
     private final OutputStream target;
 
-    /// Whether what begins is the response of an operation in a transaction.
+    /// Whether the next response to start is that of an operation within a transaction.
     private boolean inside;
 
     ProtobufParts(OutputStream target) {
@@ -42,7 +44,7 @@ final class ProtobufParts implements PartWriter {
         }
     }
 
-    /// What stands before an operation's response in that of a transaction.
+    /// Writes the tags and lengths that precede an operation's response within a transaction's.
     private void writeOperation(AnswerPart.Start start) throws IOException {
         CodedOutputStream out = CodedOutputStream.newInstance(target);
         out.writeTag(TxnResponse.RESPONSES_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);

@@ -9,15 +9,17 @@ import io.lattice.gateway.wire.StreamControl;
 import io.lattice.statemachine.mvcc.ReadView;
 import org.jspecify.annotations.Nullable;
 
-/// One call that reads. A single key that is in memory is answered on the thread that is there, all else on the scan threads: at
-/// once if it is small, or else while the client takes it.
+/// Serves one read call and chooses how to produce its response. A single key that is in memory is
+/// read on the current thread. All other reads run on the scan threads, the pool for reads that may
+/// take long. There, a small response is built in one piece, and a large one is built incrementally
+/// as the client reads it.
 ///
-/// @param <A> response
+/// @param <A> the response type
 final class Read<A extends MessageLite> {
-    /// Heap that an answer may take which is made at once.
+    /// Limit on the heap used by a response that is built in one piece.
     private static final long AT_ONCE_BYTES_MAX = 1 << 20;
 
-    /// Smaller answers claim no memory: a connection has no more of them than calls.
+    /// Responses up to this size claim no memory, because the limit on calls bounds their number.
     private static final int UNCLAIMED_BYTES_MAX = 16 << 10;
 
     private final ServerCallStreamObserver<A> call;
@@ -39,7 +41,7 @@ final class Read<A extends MessageLite> {
         this.paced = new PacedCall(call, this::release);
     }
 
-    /// Reads, if this node has applied what the read has to see.
+    /// Starts the read. Call it once this node has applied everything that the read must see.
     void start() {
         try {
             if (!question.isSingleKey() || !answerFromMemory()) {
@@ -80,7 +82,7 @@ final class Read<A extends MessageLite> {
         }
     }
 
-    /// Answers, unless there is no memory for it.
+    /// Sends the response. Returns false, without sending, if there is no memory for it.
     private boolean reply(A answer) {
         int bytes = answer.getSerializedSize();
         if (bytes > UNCLAIMED_BYTES_MAX) {

@@ -13,30 +13,31 @@ import io.lattice.statemachine.txn.RangeReader;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
-/// What a call wants to read, checked already, and the ways to answer it.
+/// A validated read request, with three ways to produce its response: from memory, in one piece, or
+/// in parts as the client reads it.
 ///
-/// @param <A> response
+/// @param <A> the response type
 interface ReadRequest<A extends MessageLite> {
-    /// Whether [#inMemory] may have an answer.
+    /// Returns whether the request is for a single key, so that [#inMemory] may succeed.
     default boolean isSingleKey() {
         return false;
     }
 
-    /// Answers on a thread that may not wait for a disk; null if that can't be.
+    /// Returns the response without waiting for the disk, or null if that is not possible.
     default @Nullable A inMemory(QueryExecutor query, int keyspace) {
         return null;
     }
 
-    /// Answers at once, unless more than `bytesMax` would have to be held: then null.
+    /// Returns the whole response, or null if it would need more than `bytesMax` bytes of memory.
     @Nullable A atOnce(QueryExecutor query, int keyspace, long bytesMax);
 
-    /// Answers while the client takes it.
+    /// Returns a read that produces the response incrementally, as the client reads it.
     ChunkedRead inParts(
             ServerCallStreamObserver<A> call,
             ChunkedRead.ReadContext context,
             StreamControl stream);
 
-    /// A Range.
+    /// The read request of a `Range` call.
     record OfRange(RangeRequest request) implements ReadRequest<RangeResponse> {
         @Override
         public boolean isSingleKey() {
@@ -69,7 +70,7 @@ interface ReadRequest<A extends MessageLite> {
         }
     }
 
-    /// A txn that only reads.
+    /// The read request of a `Txn` call that contains no writes.
     record OfTxn(TxnRequest request) implements ReadRequest<TxnResponse> {
         @Override
         public @Nullable TxnResponse atOnce(QueryExecutor query, int keyspace, long bytesMax) {
@@ -92,12 +93,12 @@ interface ReadRequest<A extends MessageLite> {
         }
     }
 
-    /// A RangeStream.
+    /// The read request of a `RangeStream` call.
     record OfStream(RangeRequest request) implements ReadRequest<RangeStreamResponse> {
         @Override
         public @Nullable RangeStreamResponse atOnce(
                 QueryExecutor query, int keyspace, long bytesMax) {
-            // With the same chunks as if it were longer, and so as etcd.
+            // Use the same chunking as for a longer result, which matches etcd.
             Iterator<RangeResponse> chunks =
                     query.rangeStream(keyspace, request, ChunkedRead.PART_BYTES);
             RangeResponse only = chunks.next();

@@ -9,7 +9,8 @@ import io.lattice.statemachine.query.QueryExecutor;
 import java.util.Collections;
 import java.util.Iterator;
 
-/// A RangeStream of several chunks: a message for each.
+/// Serves a `RangeStream` call whose result has several chunks. It sends one message per chunk, as
+/// fast as the client reads them.
 final class StreamedRead extends ChunkedRead {
     private final ServerCallStreamObserver<RangeStreamResponse> call;
     private final int keyspace;

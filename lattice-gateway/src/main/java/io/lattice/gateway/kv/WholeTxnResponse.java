@@ -10,8 +10,9 @@ import io.lattice.statemachine.query.LongAnswer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Builds the response of a transaction that was applied without one, for another service of this
-/// node. Such a response is small even if it takes a long scan, like the first waiter of a lock.
+/// Builds the response of a transaction after it was applied, when the apply thread skipped
+/// building it. This class serves only calls from other services of this node. Their responses are
+/// small even if they need a long scan, for example to find the first waiter of a lock.
 final class WholeTxnResponse {
     private WholeTxnResponse() {}
 

@@ -1,6 +1,9 @@
-/// etcd's KV service. A call is checked, routed to the proposer (mutations) or through the read index to the query executor
-/// (reads), and answered. Runs on the transport's event loops and never blocks them; what may read a disk runs on a pool of its
-/// own. Answers that are large are made while their clients take them ([io.lattice.gateway.kv.ChunkedRead]).
+/// Implements etcd's KV service. Each request is validated first. A write is then proposed to Raft,
+/// and a read goes through the read index to the query executor.
+///
+/// The code runs on the transport's event loops and never blocks them. Work that may read from disk
+/// runs on a separate thread pool. Large responses are produced incrementally, as their clients
+/// read them ([io.lattice.gateway.kv.ChunkedRead]).
 @NullMarked
 package io.lattice.gateway.kv;
 
