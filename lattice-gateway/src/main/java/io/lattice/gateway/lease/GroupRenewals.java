@@ -21,19 +21,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/// The renewals of one group's leases, by tenant. They are gathered twice: on each node what comes while the leader has the renewals
-/// before, and on the leader what comes from all nodes within 50 ms, for one entry of the log. So a hundred thousand keepalives cost few
-/// entries. A client that keeps a lease alive asks every few seconds, and doesn't feel that.
+/// Batches the lease renewals of one Raft group, separately for each tenant. Renewals are batched
+/// in two stages:
 ///
-/// What the leader gathers it only proposes, and never asks another node for, so that nodes don't wait for each other when the leadership
-/// moves. A node proposes by itself what the leader didn't renew.
+/// - Each node collects the renewals that arrive while its previous batch is in flight to the
+///   leader.
+/// - The leader collects the batches that arrive from all nodes within 50 ms into one log entry.
+///
+/// A hundred thousand keepalives therefore cost only a few entries. A client renews its lease only
+/// every few seconds, so it does not notice the delay.
+///
+/// The leader always proposes its own batch and never passes it to another node for batching. This
+/// keeps nodes from waiting for each other when leadership moves. If the leader does not renew a
+/// node's batch, that node proposes the batch itself.
 ///
 /// Thread-safe.
 public final class GroupRenewals {
-    /// From the beginning of one entry to that of the next.
+    /// The time between the starts of two consecutive renewal entries.
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    /// So long a node waits for the leader, which may have been lost meanwhile.
+    /// How long a node waits for a response from the leader, which may have failed in the meantime.
     private static final Duration ASK_LIMIT = Duration.ofSeconds(2);
 
     private final Member member;
@@ -42,19 +49,22 @@ public final class GroupRenewals {
     private final Map<Route, Renewals> own = new ConcurrentHashMap<>();
     private final Map<Route, Renewals> ofAllNodes = new ConcurrentHashMap<>();
 
-    /// This node's member of the group.
+    /// The operations that renewals need from this node's member of the Raft group.
     interface Member {
         boolean leads();
 
-        /// Proposes a command; the completion is told exactly once.
+        /// Proposes a command. The completion is called exactly once.
         void propose(Command command, Proposer.Completion completion);
 
-        /// Asks the leader; the callback may never run.
+        /// Sends a renewal request to the leader. The callback may never run.
         void ask(RenewRequest request, Consumer<RenewReply> callback);
     }
 
-    /// @param timeout how long a renewal is tried
-    /// @param executors run what must not run on the thread that completes proposals, by keyspace
+    /// Creates the batching for a group and registers it to receive other nodes' renewals.
+    ///
+    /// @param timeout how long a renewal is retried
+    /// @param executors returns, for a keyspace (a tenant's data), the executor for work that must
+    ///     not run on the thread that completes proposals
     public GroupRenewals(GroupHandle group, Duration timeout, IntFunction<Executor> executors) {
         this(new RunningMember(group), timeout, executors);
         group.renewBy(this::renew);
@@ -66,7 +76,7 @@ public final class GroupRenewals {
         this.executors = executors;
     }
 
-    /// Those of a tenant's clients on this node.
+    /// Returns the batcher for the renewals from one tenant's clients on this node.
     public Renewals of(Route route) {
         return own.computeIfAbsent(
                 route, added -> gathering(added, new ToLeader(added), Duration.ZERO));
@@ -91,7 +101,7 @@ public final class GroupRenewals {
         return route.command().setLeaseRenew(renew).build();
     }
 
-    /// Renews for a node, perhaps this one, if this one leads.
+    /// Renews a batch of leases for a node, possibly this one, if this node is the leader.
     void renew(RenewRequest request, Consumer<RenewReply> callback) {
         if (!member.leads()) {
             callback.accept(LeaseRenewer.UNDECIDED);
@@ -107,7 +117,7 @@ public final class GroupRenewals {
                 .renew(ids, gathered::place);
     }
 
-    /// The answers to a node's renewals, told when all are there.
+    /// Collects the results of one node's batch of renewals, and calls back when all have arrived.
     private static final class Gathered {
         private final Consumer<RenewReply> callback;
         private final long[] ttls;
@@ -165,7 +175,8 @@ public final class GroupRenewals {
         }
     }
 
-    /// Asks the leader, which may be this node, and proposes what it doesn't renew.
+    /// Sends a batch of renewals to the leader, which may be this node. Proposes the batch directly
+    /// if the leader does not renew it.
     private final class ToLeader implements Renewals.Sender {
         private final Route route;
 
@@ -202,7 +213,8 @@ public final class GroupRenewals {
                     && reply.getRenewed().getTtlsCount() == renew.getIdsCount()) {
                 completion.done(new Outcome.Applied(reply.getRenewed(), 0));
             } else {
-                // Elsewhere, since proposing may block. The proposer finds the next leader.
+                // Use the executor, because proposing may block. The proposer finds the next
+                // leader.
                 Renewals.executeOn(
                         executors.apply(route.keyspace()),
                         () -> member.propose(commandOf(route, renew), completion));

@@ -14,15 +14,19 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One LeaseKeepAlive stream: each request is answered when its lease has been renewed. Requests that wait, and answers that
-/// the client doesn't take, are bounded: beyond that nothing more is read from it. The end of its requests ends the stream
-/// when all are answered, and a renewal that fails ends it at once, as in etcd.
+/// Serves one `LeaseKeepAlive` stream. Each request gets its response once the lease has been
+/// renewed.
 ///
-/// Guarded by its monitor; gRPC's threads bring requests, those of [Renewals] the outcomes.
+/// The number of pending requests and unread responses is bounded. At the bound, the stream stops
+/// reading requests from the client. When the client half-closes, the stream ends after all
+/// responses are sent. A failed renewal ends the stream immediately, as in etcd.
+///
+/// The state is guarded by the stream's monitor. Requests arrive on gRPC's threads, and results
+/// arrive on the threads of [Renewals].
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(KeepAliveStream.class);
 
-    /// Requests that may be under way.
+    /// Limit on the requests in flight.
     private static final int WINDOW = 256;
 
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
@@ -36,16 +40,20 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private boolean requestsEnded;
     private boolean over;
 
-    /// Asks whether the client may renew a lease.
+    /// Checks whether the client is authorized to renew a lease.
     interface Permit {
-        /// Runs one of the two, here or elsewhere, or throws what the other one would be told.
+        /// Runs one of the two callbacks, on this thread or another. May throw the exception
+        /// instead of passing it to `refused`.
         void ask(long lease, Runnable permitted, Consumer<RuntimeException> refused);
     }
 
-    /// @param inFlight the tenant's keepalives; the stream fails if it has no place for one
-    /// @param permit asked before each renewal
-    /// @param header what the answer to a request that comes now has to carry
-    /// @param ended told when the stream is over
+    /// Creates the stream.
+    ///
+    /// @param inFlight the tenant's allowance of keepalives in flight; the stream fails if it is
+    ///     used up
+    /// @param permit checked before each renewal
+    /// @param header supplies the response header; called when a request arrives
+    /// @param ended called when the stream has ended
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> call,
             Renewals renewals,
@@ -61,7 +69,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         this.ended = ended;
     }
 
-    /// Begins to read. Within the call that made the stream.
+    /// Starts reading requests. Must be called within the service method that created the stream.
     void start() {
         call.disableAutoRequest();
         call.setOnCancelHandler(this::cancelled);
@@ -171,7 +179,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         ended.accept(this);
     }
 
-    /// Ends the stream since the node stops: the client goes on with another one.
+    /// Ends the stream because the node is stopping. The client continues on another node.
     void stop() {
         fail(ErrorMapper.status(ProposalFailure.STOPPED).asRuntimeException());
     }

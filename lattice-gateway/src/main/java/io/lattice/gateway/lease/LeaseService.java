@@ -53,12 +53,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// etcdserverpb.Lease. Grants, revokes and renewals are replicated; TimeToLive is linearizable, LeaseLeases answers from
-/// this node's state, as in etcd. A tenant's leases are its own: another one's may have the same ids.
+/// Implements etcd's Lease gRPC service (`etcdserverpb.Lease`). Grants, revocations and renewals
+/// are replicated through Raft. `LeaseTimeToLive` is linearizable. `LeaseLeases` is served from
+/// this node's local state, as in etcd.
+///
+/// Each tenant has its own leases, so two tenants may use the same lease ID.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private static final long NOT_FOUND_TTL = -1;
 
-    /// What a key takes beside its bytes while it is in a list.
+    /// The heap that a key in a list uses in addition to its bytes.
     private static final int KEY_OVERHEAD_BYTES = 64;
 
     private final GroupHandle group;
@@ -72,10 +75,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final Pools pools;
     private final WritePacer writes;
 
-    /// @param scans runs what may take long: lists, and the answers of many renewals
-    /// @param gate what claims to be linearizable has to pass it, and grants too
-    /// @param keysBytesMax memory for the list of a lease's keys
-    /// @param pools bound the leases and the keepalives in flight
+    /// Creates the service for one Raft group.
+    ///
+    /// @param scans runs work that may take long: listings, and the responses to large batches of
+    ///     renewals
+    /// @param gate the check that linearizable requests and grants must pass
+    /// @param keysBytesMax the memory limit for the list of a lease's keys
+    /// @param pools the limits on leases and on keepalives in flight
     public LeaseService(
             GroupHandle group,
             Headers headers,
@@ -125,7 +131,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build();
     }
 
-    /// @throws StatusRuntimeException if the tenant may not have another lease
+    /// Proposes a grant.
+    ///
+    /// @throws StatusRuntimeException if the tenant has reached its limit on leases
     private void propose(Route route, LeaseGrantRequest grant, Proposer.Completion completion) {
         Share leases = pools.of(Limit.LEASES).of(route.keyspace());
         leases.take(1);
@@ -135,7 +143,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         new Releasing(leases, 1, completion));
     }
 
-    /// With a positive id of the server's choice; another one if by chance that exists.
+    /// Grants a lease with a random positive ID. Retries with another ID if that one exists.
     private void grantAnyId(Route route, long ttl, Reply<LeaseGrantResponse> reply) {
         long id = 1 + random.nextLong(Long.MAX_VALUE);
         CommandResponder<LeaseGrantResponse> answer = new CommandResponder<>(reply);
@@ -146,8 +154,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     @Override
                     public void done(Outcome outcome) {
                         if (outcome.equals(new Outcome.Refused(Refusal.LEASE_EXISTS))) {
-                            // Not on the thread that applies the log: proposing may submit at
-                            // once, and submitting may block.
+                            // Retry off the apply thread: proposing may submit immediately, and
+                            // submitting may block.
                             reply.guard(() ->
                                     scans.of(route.keyspace())
                                             .execute(() ->
@@ -194,7 +202,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return stream;
     }
 
-    /// Who may renew a lease: while authentication is on, whoever may write its keys. Those are looked up elsewhere.
+    /// Returns the authorization check for renewals. While authentication is enabled, the caller
+    /// must be allowed to write the lease's keys. The keys are read on a scan thread.
     private KeepAliveStream.Permit permit(int keyspace) {
         Caller caller = Credentials.current();
         return (id, permitted, refused) -> {
@@ -229,12 +238,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
     }
 
-    /// Ends all keepalive streams, which would go on for as long as their clients want. Call it when no new calls come.
+    /// Ends all keepalive streams, which would otherwise last as long as their clients keep them
+    /// open. Call it after the server has stopped accepting calls.
     public void stop() {
         streams.forEach(KeepAliveStream::stop);
     }
 
-    /// Taken before a renewal: were it taken after, a lease could be seen renewed at a revision by which it was revoked.
+    /// Returns the response header, which must be taken before the renewal. A later header could
+    /// show the lease as renewed at a revision at which it was already revoked.
     private ResponseHeader header(int keyspace) {
         try (ReadView view = group.store().view()) {
             return headers.at(view.revision(keyspace));
@@ -248,7 +259,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         int keyspace = Tenant.current().keyspace();
         Caller caller = Credentials.current();
         Runnable read = () -> reply.guard(() -> reply.ok(timeToLive(keyspace, request, caller)));
-        // Not where the gate opens: what isn't in memory would hold up other answers there.
+        // Leave the gate's callback thread, where a disk read would delay other responses.
         gate.await(() -> reply.guard(() -> scans.of(keyspace).execute(read)), reply::fail);
     }
 
@@ -308,7 +319,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         reply.guard(() -> scans.of(keyspace).execute(list));
     }
 
-    /// Who may not read a key of any lease is refused the whole list, as in etcd.
+    /// Lists the leases. As in etcd, the whole request is refused if any lease has a key that the
+    /// caller may not read.
     private LeaseLeasesResponse list(int keyspace, Caller caller) {
         try (ReadView view = group.store().view()) {
             LeaseReader leases = new LeaseReader(view, keyspace);

@@ -20,13 +20,17 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Proposes ticks while this node leads and there are leases, or keys of revoked ones to be deleted; see [TickMeter]. One is
-/// under way at a time.
+/// Proposes lease ticks while this node is the leader. A tick is a Raft command that advances the
+/// replicated clock by which leases expire; see [TickMeter]. Ticks are proposed while leases exist,
+/// or while keys of revoked leases remain to be deleted. At most one tick is in flight.
 ///
-/// Started and stopped once. A thread of its own looks whether a tick is due, less often while none can be: on a follower, and
-/// without leases. While ended leases wait to be revoked, it looks again as soon as a tick is applied; while only keys wait to be
-/// deleted, which nobody sees, at the next look, so that other commands come in between. Not the thread that completes ticks,
-/// which applies the log: proposing may submit at once, and submitting may block.
+/// A scheduler thread polls whether a tick is due. It polls less often when none can be due, that
+/// is, on a follower or without leases. While expired leases wait to be revoked, it polls again as
+/// soon as a tick is applied. If only key deletions remain, which clients cannot observe, it waits
+/// for the next regular poll so that other commands can run in between.
+///
+/// Polls never run on the apply thread, which completes the ticks, because proposing may submit
+/// immediately and submitting may block. An instance is started once and stopped once.
 public final class LeaseTicker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseTicker.class);
     private static final long POLL_MS = 20;
@@ -37,13 +41,15 @@ public final class LeaseTicker implements AutoCloseable {
     private final TickMeter meter = new TickMeter();
     private final ScheduledExecutorService scheduler;
 
-    /// Held while a look is taken: a further tick may be due at once.
+    /// Held during a poll, because an immediate extra poll may overlap a scheduled one.
     private final ReentrantLock polling = new ReentrantLock();
 
     private volatile boolean stopping;
 
-    /// @param scheduler shared by all groups
-    /// @param died told if ticking fails for a reason that nobody expects: leases would never end
+    /// Creates the ticker for one group.
+    ///
+    /// @param scheduler runs the polls; shared by all groups
+    /// @param died called if ticking fails unexpectedly, in which case leases would never expire
     public LeaseTicker(
             GroupHandle group, ScheduledExecutorService scheduler, Consumer<Throwable> died) {
         this.group = group;
@@ -51,7 +57,7 @@ public final class LeaseTicker implements AutoCloseable {
         this.died = died;
     }
 
-    /// Begins to tick.
+    /// Starts polling.
     public void start() {
         lookAfter(POLL_MS);
     }
@@ -71,7 +77,7 @@ public final class LeaseTicker implements AutoCloseable {
         }
     }
 
-    /// Proposes a tick if one is due, and returns whether one will be.
+    /// Proposes a tick if one is due. Returns whether this node is the leader and ticks are needed.
     private boolean poll() {
         polling.lock();
         try {
@@ -90,10 +96,11 @@ public final class LeaseTicker implements AutoCloseable {
             }
             return term >= 0 && needed;
         } catch (StoreUnavailableException e) {
-            // A snapshot is being installed, so this node doesn't lead; or it stops.
+            // Either a snapshot is being installed, so this node is not the leader, or the node is
+            // stopping.
             LOG.debug("not ticking", e);
         } catch (RuntimeException | Error e) {
-            // The division closes under our feet when the node stops.
+            // The Ratis division is closed concurrently when the node stops.
             if (!stopping) {
                 died.accept(e);
             }
@@ -113,15 +120,15 @@ public final class LeaseTicker implements AutoCloseable {
         }
     }
 
-    /// The term in which this node leads, as far as it knows, or -1. The term is read on both sides of the question, so that
-    /// the answer is for that term.
+    /// Returns the term in which this node believes it is the leader, or -1. The term is read
+    /// before and after the leadership check, so that the result applies to that term.
     private long leaderTerm() {
         RaftView raft = group.view();
         long term = raft.term();
         return raft.isReadyLeader() && raft.term() == term ? term : -1;
     }
 
-    /// Stops. What is under way is the proposer's to end.
+    /// Stops polling. The proposer is responsible for ending a tick that is in flight.
     @Override
     public void close() {
         stopping = true;

@@ -19,24 +19,28 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Gathers one tenant's renewals: all that come while one command is under way, or within a pause since it began, go with the
-/// next, each lease once.
+/// Batches one tenant's lease renewals into commands. Renewals that arrive while a command is in
+/// flight, or within a configured pause after it was sent, go into the next command. A command
+/// lists each lease once.
 ///
-/// Renewing again does no harm. So a renewal that the loss of a leader leaves undecided is made again until its time is up,
-/// and so is one whose answer comes so late that the client would rely on time that has passed: it takes the TTL for beginning
-/// when it gets the answer. That happens if this process was paused while its command was under way; the lease may have ended
-/// meanwhile.
+/// Repeating a renewal is harmless, so a renewal is retried until its timeout in two cases:
 ///
-/// Thread-safe. Answers come on the thread that completes the proposal, or on `executor` if there are many, those of one batch
-/// in the order in which they came.
+/// - The leader was lost and the outcome is unknown.
+/// - The result arrived too late (half the TTL or more after the command was sent). The client
+///   counts the TTL from when it receives the response, so it would rely on time that has already
+///   passed. This happens if the process was paused while the command was in flight, and the lease
+///   may have expired in the meantime.
+///
+/// Thread-safe. Callbacks run on the thread that completes the proposal, or on `executor` for a
+/// large batch. Within a batch, they run in the order in which the renewals arrived.
 public final class Renewals {
-    /// Leases in one command, which is 32 KiB of ids.
+    /// Limit on the leases in one command, which amounts to 32 KiB of IDs.
     private static final int IDS_MAX = 4_096;
 
-    /// Renewals that may wait; further ones are refused.
+    /// Limit on queued renewals. Further renewals are refused.
     private static final int WAITING_MAX = 400_000;
 
-    /// Answers that the completing thread, which applies the log, gives itself.
+    /// Limit on the callbacks of a batch that run directly on the completing (apply) thread.
     private static final int INLINE_ANSWERS_MAX = 16;
 
     private final Sender sender;
@@ -51,32 +55,38 @@ public final class Renewals {
     private boolean pausing;
     private long nextNanos;
 
-    /// Has leases renewed.
+    /// Sends a batch of lease renewals to be replicated.
     @FunctionalInterface
     interface Sender {
-        /// The completion is told exactly once. It never comes to a refusal.
+        /// Sends a batch. The completion is called exactly once, and its outcome is never a
+        /// refusal.
         void send(LeaseRenew renew, Proposer.Completion completion);
     }
 
-    /// What a caller is told, exactly once. It must not throw.
+    /// The callback that receives the result of one renewal. It is called exactly once and must not
+    /// throw.
     public interface Answer {
-        /// The lease's time begins anew; or, with 0, the lease doesn't exist and neither do its keys.
+        /// Reports that the lease's TTL has restarted. A TTL of 0 means that neither the lease nor
+        /// its keys exist.
         void renewed(long ttlSeconds);
 
-        /// It isn't known whether the lease was renewed.
+        /// Reports a failure. It is unknown whether the lease was renewed.
         void failed(ProposalFailure failure);
     }
 
-    /// Runs a task after a while, where what must not run on the thread that completes proposals may.
+    /// Runs a task after a delay, on a thread other than the one that completes proposals.
     interface Timer {
         void after(long nanos, Runnable task);
     }
 
     private record Waiting(long id, long sinceNanos, Answer answer) {}
 
-    /// @param pause from the beginning of one command to that of the next, unless enough wait to fill it
-    /// @param timeout how long a renewal is tried
-    /// @param executor runs what must not run on the thread that completes proposals
+    /// Creates a batcher that uses the system clock.
+    ///
+    /// @param pause the minimum time between the starts of two commands, unless enough renewals are
+    ///     queued to fill a command
+    /// @param timeout how long a renewal is retried
+    /// @param executor runs work that must not run on the thread that completes proposals
     Renewals(Sender sender, Duration pause, Duration timeout, Executor executor) {
         this(
                 sender,
@@ -113,9 +123,10 @@ public final class Renewals {
         renew(List.of(id), _ -> answer);
     }
 
-    /// Renews leases together, or none if too many wait.
+    /// Queues the renewals of several leases together. Refuses all of them if they do not fit the
+    /// queue.
     ///
-    /// @param answers by the places of the ids
+    /// @param answers returns the callback for each index in `ids`
     void renew(List<Long> ids, IntFunction<Answer> answers) {
         Batch batch = null;
         boolean refused;
@@ -166,7 +177,7 @@ public final class Renewals {
         return new Batch(command.build(), taken, places, now);
     }
 
-    /// The pause is over.
+    /// Sends the next batch when the pause has ended.
     private void goOn() {
         Batch next;
         synchronized (this) {
@@ -178,7 +189,8 @@ public final class Renewals {
         }
     }
 
-    /// Ends a batch: what is to be made again goes back to the head of the queue, and the next one begins.
+    /// Ends a batch. Puts the renewals to retry back at the head of the queue and starts the next
+    /// batch.
     private void finish(List<Waiting> undone) {
         Batch next;
         synchronized (this) {
@@ -189,8 +201,8 @@ public final class Renewals {
             next = takeBatch();
         }
         if (next != null) {
-            // Not on the thread that applies the log: proposing may submit at once, and submitting
-            // may block.
+            // Send off the apply thread: proposing may submit immediately, and submitting may
+            // block.
             execute(() -> sender.send(next.command, next));
         }
     }
@@ -203,7 +215,7 @@ public final class Renewals {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException e) {
-            // It must be done, if not there then here.
+            // The task must run, so fall back to this thread.
             task.run();
         }
     }
@@ -250,7 +262,7 @@ public final class Renewals {
         private void answer(LeaseRenewed renewed) {
             List<Waiting> undone = new ArrayList<>();
             long now = nanoClock.getAsLong();
-            // A lease's time began anew when the command was applied, which was after it was sent.
+            // The TTL restarted when the command was applied, which was after it was sent.
             long ageSeconds = TimeUnit.NANOSECONDS.toSeconds(now - sentNanos);
             try {
                 for (Waiting waited : taken) {

@@ -6,32 +6,42 @@ import io.lattice.statemachine.keyspace.LeaseClock;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Decides when the leader ticks and how much time each tick carries. Nanoseconds are those of the monotonic clock; what the
-/// wall clock does has no part in it.
+/// Decides when the leader proposes a lease tick and how much elapsed time the tick carries. A tick
+/// is a Raft command that advances the replicated clock by which leases expire. All nanosecond
+/// values come from the monotonic clock, so changes of the wall clock have no effect.
 ///
-/// Replicated time must never run ahead: a lease that was granted or renewed before a tick was applied, and ends by later
-/// ticks, has then lived for its TTL at least. Let p be when a tick was measured and a when it was applied here. Leases before
-/// it in the log were applied by a, and count from the tick before plus an allowance X. Ticks behind it carry what passed
-/// since its base
+/// The replicated clock must never run ahead of real time. This guarantees that a lease that was
+/// granted or renewed before a tick was applied, and that later ticks expire, has lived for at
+/// least its TTL.
+///
+/// Let p be the time at which a tick was measured, and a the time at which it was applied on this
+/// node. Leases that precede the tick in the log were applied by time a. Their TTL counts from the
+/// previous tick plus an allowance X, which is extra time that every lease gets on top of its TTL.
+/// Later ticks carry the time elapsed since this tick's base:
 ///
 ///     base = max(p, a - (X - e))
 ///
-/// where e <= X is what it carried itself. A lease that then ends, X + TTL after the tick before, ends at base + X + TTL - e
-/// at the earliest, which is a + TTL or later. Usually base is p and nothing is lost; when applying takes longer than the
-/// allowance, or this process was paused, the excess isn't counted, so leases live longer by it: renewals were held up too.
+/// Here e <= X is the time that this tick carried. A lease that expires X + TTL after the previous
+/// tick therefore expires no earlier than base + X + TTL - e, which is at least a + TTL. Usually
+/// the base is p and no time is lost. If applying takes longer than the allowance, or the process
+/// was paused, the excess is not counted. Leases then live that much longer, which is appropriate
+/// because renewals were delayed too.
 ///
-/// A leader begins with a tick that carries nothing, and measures from when that was applied: it can't know what its
-/// predecessor measured. The same after a tick whose fate is unknown. Ticks are numbered, so that of two with the same number
-/// only one counts, and carry the term, so that one from a superseded leader doesn't.
+/// A newly elected leader cannot know what its predecessor measured. Its first tick carries no
+/// time, and it measures from when that tick was applied. It does the same after a tick whose
+/// outcome is unknown. Ticks are numbered, so only one of two ticks with the same number counts.
+/// They also carry the term, so a tick from a superseded leader does not count.
 ///
-/// Guarded by its monitor.
+/// The state is guarded by this object's monitor.
 final class TickMeter {
     static final long INTERVAL_MS = 250;
 
-    /// Leases and keys that one tick revokes. Applying them must not hold up other commands for long.
+    /// Limit on the leases and keys that one tick revokes, so that applying it does not delay other
+    /// commands for long.
     static final int REVOKE_MAX = 2_000;
 
-    /// What a tick may take from being measured to being applied, beyond the interval, before time is left uncounted.
+    /// Lower bound of the margin. The margin is how long a tick may take from measurement to apply,
+    /// beyond the interval, before time goes uncounted.
     private static final long MARGIN_MS_MIN = 75;
 
     private static final long MARGIN_MS_MAX = 750;
@@ -45,11 +55,11 @@ final class TickMeter {
 
     private record Measured(LeaseTick tick, long atNanos, boolean first, long allowanceMs) {}
 
-    /// The next tick, to be proposed at once, or null if none is due. After one is returned, exactly one of [#ticked],
-    /// [#refused] and [#lost] follows.
+    /// Returns the next tick, which must be proposed immediately, or null if none is due. For each
+    /// returned tick, the caller must call exactly one of [#ticked], [#refused] and [#lost].
     ///
-    /// @param leaderTerm the term in which this node leads, or -1
-    /// @param needed whether there is something that ticks move on
+    /// @param leaderTerm the term in which this node is the leader, or -1
+    /// @param needed whether there is any work that ticks advance
     synchronized @Nullable LeaseTick next(
             long nowNanos, long leaderTerm, boolean needed, LeaseClock clock) {
         if (inFlight != null) {
@@ -70,7 +80,7 @@ final class TickMeter {
             if (elapsedMs > clock.allowanceMs()) {
                 elapsedMs = clock.allowanceMs();
             } else {
-                // The rest of the millisecond is the next tick's.
+                // The remaining fraction of a millisecond goes to the next tick.
                 atNanos = baseNanos + TimeUnit.MILLISECONDS.toNanos(elapsedMs);
             }
         }
@@ -87,13 +97,14 @@ final class TickMeter {
         return tick;
     }
 
-    /// Twice what ticks take lately: under load leases end a little later instead of time going slower.
+    /// Returns twice the recent tick latency, within bounds. Under load, leases then expire
+    /// slightly later instead of the replicated clock slowing down.
     private long marginMs() {
         return Math.clamp(
                 2 * TimeUnit.NANOSECONDS.toMillis(slowestNanos), MARGIN_MS_MIN, MARGIN_MS_MAX);
     }
 
-    /// The tick was applied here, just now or a little earlier.
+    /// Records that the tick was applied on this node, at `nowNanos` or slightly earlier.
     synchronized void ticked(long nowNanos, LeaseTicked result) {
         Measured applied = inFlight;
         inFlight = null;
@@ -113,13 +124,14 @@ final class TickMeter {
                                 applied.atNanos, nowNanos - TimeUnit.MILLISECONDS.toNanos(spareMs));
     }
 
-    /// The tick surely isn't in the log: the next one carries its time, as far as the allowance lets it.
+    /// Records that the tick is definitely not in the log. The next tick carries its time, up to
+    /// the allowance.
     synchronized void refused() {
         measuring &= inFlight != null && !inFlight.first;
         inFlight = null;
     }
 
-    /// It isn't known what became of the tick.
+    /// Records that the outcome of the tick is unknown.
     synchronized void lost() {
         inFlight = null;
         measuring = false;

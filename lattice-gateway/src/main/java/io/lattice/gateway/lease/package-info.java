@@ -1,6 +1,9 @@
-/// Leases: etcd's service for them, the leader's ticks, which move the time by which they expire, and the gathering of renewals
-/// into few commands. Threads of its own, of the proposer's completions and of gRPC; nothing here decides whether a lease has
-/// ended, the state machine does.
+/// Implements leases: etcd's Lease service, the batching of renewals into few Raft commands, and
+/// the leader's ticks. A tick is a command that advances the replicated clock by which leases
+/// expire.
+///
+/// The code runs on background threads, on the threads that complete proposals, and on gRPC's
+/// threads. Only the state machine decides whether a lease has expired; this package never does.
 @NullMarked
 package io.lattice.gateway.lease;
 

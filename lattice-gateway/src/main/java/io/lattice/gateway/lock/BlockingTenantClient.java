@@ -24,9 +24,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 
-/// Calls of this node's own services, for those that are made of several calls, as a client of etcd would make them: for the
-/// tenant of the call that the thread serves. They block, so they are for virtual threads only. All throw [StatusRuntimeException]
-/// with what a client of the single call would have been told.
+/// A blocking, in-process client of this node's KV, lease and watch functions. The lock and
+/// election services use it to make the same calls that an etcd client would make. Each call acts
+/// for the tenant of the gRPC call that the current thread serves.
+///
+/// The methods block, so only virtual threads may call them. On failure they throw the
+/// [StatusRuntimeException] that a remote client would have received for that call.
 final class BlockingTenantClient {
     private final GroupHandle group;
     private final Headers headers;
@@ -40,9 +43,9 @@ final class BlockingTenantClient {
         this.leases = leases;
     }
 
-    /// A watch of `key`, from `revision` on.
+    /// Opens a watch on `key`, starting at `revision`.
     ///
-    /// @param rangeEnd empty for the key alone
+    /// @param rangeEnd the end of the range, or empty to watch only the key
     KeyEvents watch(ByteString key, ByteString rangeEnd, long revision) {
         return new KeyEvents(group, Tenant.current().keyspace(), key, rangeEnd, revision);
     }
@@ -55,7 +58,8 @@ final class BlockingTenantClient {
         return call(keys::range, request);
     }
 
-    /// Whoever is interrupted meanwhile gets the answer all the same, so that what was written can be undone.
+    /// Runs a transaction. Waits for the response even if the thread is interrupted, so that the
+    /// caller can undo what was written.
     TxnResponse txn(TxnRequest request) {
         try {
             return Uninterruptibles.getUninterruptibly(begin(keys::txn, request));
@@ -69,7 +73,8 @@ final class BlockingTenantClient {
         return call(keys::deleteRange, request);
     }
 
-    /// Grants a lease of this node's choice, whose TTL is within the tenant's bounds.
+    /// Grants a lease and returns its ID, which this node chooses. The TTL is kept within the
+    /// tenant's bounds.
     long grant(long ttlSeconds) throws InterruptedException {
         LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
         return call(leases::leaseGrant, request).getID();
@@ -92,13 +97,13 @@ final class BlockingTenantClient {
 
     private static StatusRuntimeException failure(ExecutionException e) {
         Throwable cause = e.getCause() == null ? e : e.getCause();
-        // With the details, if it has some.
+        // Preserve the error details, if there are any.
         return ErrorMapper.status(cause)
                 .withCause(e)
                 .asRuntimeException(Status.trailersFromThrowable(cause));
     }
 
-    /// Takes the one answer of a call.
+    /// Completes a future with the response or error of a unary call.
     private record Answer<A>(CompletableFuture<A> taken) implements StreamObserver<A> {
         @Override
         public void onNext(A response) {
@@ -112,7 +117,7 @@ final class BlockingTenantClient {
 
         @Override
         public void onCompleted() {
-            // The answer came before.
+            // The response has already arrived in onNext.
         }
     }
 }

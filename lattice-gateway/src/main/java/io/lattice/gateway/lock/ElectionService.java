@@ -23,8 +23,12 @@ import io.lattice.proto.v3electionpb.ProclaimResponse;
 import io.lattice.proto.v3electionpb.ResignRequest;
 import io.lattice.proto.v3electionpb.ResignResponse;
 
-/// v3electionpb.Election: the elections of etcd's Go client, played here for clients that have none of their own. See [WaitQueue].
-/// What etcd tells without a code of its own has none here, since clients look at the text.
+/// Implements etcd's Election gRPC service (`v3electionpb.Election`). It runs the election recipe
+/// of etcd's Go client on the server, for clients that lack their own implementation. Candidates
+/// queue in a [WaitQueue].
+///
+/// Errors that etcd returns without a specific status code have the code `UNKNOWN` here too,
+/// because clients match on the text.
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static final Status NOT_LEADER = Status.UNKNOWN.withDescription("election: not leader");
     private static final Status NO_LEADER = Status.UNKNOWN.withDescription("election: no leader");
@@ -108,7 +112,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 (calls, client) -> {
                     LeaderKey place = request.getLeader();
                     if (place.getLease() == 0) {
-                        // As etcd: otherwise the key would stay for good.
+                        // Grant a lease, as etcd does. Otherwise the key would never expire.
                         place =
                                 place.toBuilder()
                                         .setLease(calls.grant(LockService.SESSION_SECONDS))
@@ -150,7 +154,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                         .build()));
     }
 
-    /// Gives a place up; one that is lost already is fine.
+    /// Deletes a candidate's key. Succeeds even if the key is already gone.
     private static ResponseHeader resign(BlockingTenantClient calls, LeaderKey place) {
         return calls.txn(
                         TxnRequest.newBuilder()
@@ -194,7 +198,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 });
     }
 
-    /// Tells of the leader, and of all that it proclaims until it leads no more.
+    /// Sends the current leader to the client, and then each value that it proclaims, until it
+    /// loses leadership.
     private static void follow(
             BlockingTenantClient calls, WaitQueue line, WaitingCalls.Client<LeaderResponse> client)
             throws InterruptedException {

@@ -20,14 +20,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
-/// A watch whose reader blocks, for services that follow a key or two. One virtual thread's.
+/// A blocking watch on a key or range, for the lock and election services, which follow only a few
+/// keys. An instance is used by a single virtual thread.
 final class KeyEvents implements AutoCloseable {
     private final GroupHandle group;
     private final Semaphore woken = new Semaphore(0);
     private final Subscriber subscriber;
 
-    /// @param rangeEnd empty for the key alone
-    /// @param revision the first one of interest, more than 0
+    /// Starts the watch.
+    ///
+    /// @param rangeEnd the end of the range, or empty to watch only the key
+    /// @param revision the first revision to report; must be greater than 0
     KeyEvents(GroupHandle group, int keyspace, ByteString key, ByteString rangeEnd, long revision) {
         this.group = group;
         this.subscriber = group.watches().subscribe(keyspace, woken::release);
@@ -42,14 +45,14 @@ final class KeyEvents implements AutoCloseable {
                                 false));
     }
 
-    /// Some events of whole revisions.
+    /// A batch of watch events that covers whole revisions.
     ///
-    /// @param revision up to which all events are in these and those before
+    /// @param revision this batch and the earlier ones contain all events up to this revision
     record Batch(List<Event> events, long revision) {}
 
-    /// Waits for the next events.
+    /// Waits for the next events and returns them.
     ///
-    /// @throws io.grpc.StatusRuntimeException if what comes next is compacted
+    /// @throws io.grpc.StatusRuntimeException if the next revision has been compacted
     List<Batch> next() throws InterruptedException {
         while (true) {
             List<EventBatch> batches = subscriber.take();

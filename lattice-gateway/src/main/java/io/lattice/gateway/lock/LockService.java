@@ -16,9 +16,11 @@ import io.lattice.proto.v3lockpb.UnlockRequest;
 import io.lattice.proto.v3lockpb.UnlockResponse;
 import java.util.List;
 
-/// v3lockpb.Lock: the mutex of etcd's Go client, played here for clients that have none of their own. See [WaitQueue].
+/// Implements etcd's Lock gRPC service (`v3lockpb.Lock`). It runs the mutex recipe of etcd's Go
+/// client on the server, for clients that lack their own implementation. Callers queue for a lock
+/// in a [WaitQueue].
 public final class LockService extends LockGrpc.LockImplBase {
-    /// What etcd's client grants where no lease is given.
+    /// The TTL of the lease that is granted when a request names none, as in etcd's client.
     static final long SESSION_SECONDS = 60;
 
     private final WaitingCalls waiting;

@@ -11,29 +11,32 @@ import io.lattice.proto.mvccpb.KeyValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Those who wait for a lock or to lead, in the order in which they came: keys "name/lease" by their create revision, as in
-/// etcd's client, so that both may wait in one line. The first one holds the lock or leads.
+/// The queue of waiters for one lock or election, in order of arrival. Each waiter is a key
+/// `name/lease`, and the keys are ordered by create revision. The first waiter holds the lock or is
+/// the leader. etcd's client library uses the same layout, so its waiters and this server's can
+/// share a queue.
 ///
-/// @param prefix of all keys in it
+/// @param prefix the prefix of all keys in the queue
 record WaitQueue(ByteString prefix) {
     static WaitQueue of(ByteString name) {
         return new WaitQueue(name.concat(ByteString.copyFromUtf8("/")));
     }
 
-    /// The key of a lease's place. In Go's hexadecimal digits, with a sign.
+    /// Returns the key of the waiter with this lease. The ID is formatted as in Go: hexadecimal,
+    /// with a minus sign if it is negative.
     ByteString key(long lease) {
         String digits = lease < 0 ? "-" + Long.toHexString(-lease) : Long.toHexString(lease);
         return prefix.concat(ByteString.copyFromUtf8(digits));
     }
 
     private ByteString end() {
-        // The prefix ends with a slash, so its last byte can be raised.
+        // The prefix ends with a slash, so its last byte can be incremented.
         byte[] end = prefix.toByteArray();
         end[end.length - 1]++;
         return ByteString.copyFrom(end);
     }
 
-    /// A read of the first one.
+    /// Returns a request that reads the first waiter.
     RangeRequest.Builder first() {
         return RangeRequest.newBuilder()
                 .setKey(prefix)
@@ -43,11 +46,11 @@ record WaitQueue(ByteString prefix) {
                 .setSortOrder(RangeRequest.SortOrder.ASCEND);
     }
 
-    /// Takes a place before the caller joins the line, so that a refusal leaves nothing behind. A
-    /// caller that will be first needs none.
+    /// Reserves one of the tenant's slots for waiting calls before the caller joins the queue, so
+    /// that a refusal leaves no key behind. A caller that will be first needs no slot.
     ///
-    /// @param lease of the caller; 0 if it has none yet
-    /// @throws io.grpc.StatusRuntimeException if the caller would wait and there is no place
+    /// @param lease the caller's lease, or 0 if it has none yet
+    /// @throws io.grpc.StatusRuntimeException if the caller would wait and no slot is free
     void admit(BlockingTenantClient calls, WaitingCalls.Place place, long lease)
             throws InterruptedException {
         if (place.tryTake()) {
@@ -59,9 +62,9 @@ record WaitQueue(ByteString prefix) {
         }
     }
 
-    /// Waits until nobody is left who came at or before a revision.
+    /// Waits until all waiters that joined at or before revision `lastBefore` have left.
     ///
-    /// @throws io.grpc.StatusRuntimeException if the caller has to wait and there is no place
+    /// @throws io.grpc.StatusRuntimeException if the caller has to wait and no slot is free
     void awaitTurn(BlockingTenantClient calls, WaitingCalls.Place place, long lastBefore)
             throws InterruptedException {
         RangeRequest lastOfThem =
@@ -69,7 +72,7 @@ record WaitQueue(ByteString prefix) {
                         .setMaxCreateRevision(lastBefore)
                         .setKeysOnly(true)
                         .build();
-        // Zero is no bound; and nobody can have come then.
+        // Zero would mean "no bound" in the request, and no waiter can have joined by then.
         while (lastBefore > 0) {
             RangeResponse found = calls.range(lastOfThem);
             if (found.getKvsCount() == 0) {
@@ -80,7 +83,9 @@ record WaitQueue(ByteString prefix) {
         }
     }
 
-    /// @param revision from here on it is looked for
+    /// Waits until a key is deleted.
+    ///
+    /// @param revision the revision at which the watch starts
     private static void awaitDeletion(BlockingTenantClient calls, ByteString key, long revision)
             throws InterruptedException {
         try (KeyEvents events = calls.watch(key, ByteString.EMPTY, revision)) {
@@ -95,9 +100,9 @@ record WaitQueue(ByteString prefix) {
         }
     }
 
-    /// Waits for the first put to a key of the line.
+    /// Waits for the first put to a key of the queue, and returns the key-value.
     ///
-    /// @param revision from here on it is looked for
+    /// @param revision the revision at which the watch starts
     KeyValue awaitPut(BlockingTenantClient calls, long revision) throws InterruptedException {
         try (KeyEvents events = calls.watch(prefix, end(), revision)) {
             while (true) {
@@ -120,7 +125,8 @@ record WaitQueue(ByteString prefix) {
         return null;
     }
 
-    /// True of a key as it was when it was created at this revision; at 0, of one that doesn't exist.
+    /// Returns a comparison that is true if the key was created at `revision`. With revision 0, it
+    /// is true if the key does not exist.
     static Compare createdAt(ByteString key, long revision) {
         return Compare.newBuilder()
                 .setKey(key)

@@ -21,8 +21,9 @@ import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Calls that may wait for long, for a lock for example: each has a virtual thread, which is interrupted when its client goes or
-/// the node stops. A call that waits needs one of its tenant's places. Thread-safe.
+/// Runs lock and election calls, which may wait for a long time. Each call gets a virtual thread,
+/// which is interrupted when the client goes away or the node stops. A call that has to wait
+/// occupies a place, which is one of its tenant's limited slots for waiting calls. Thread-safe.
 public final class WaitingCalls {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingCalls.class);
 
@@ -31,26 +32,27 @@ public final class WaitingCalls {
     private final Set<Thread> running = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
 
-    /// Serves calls by way of this node's services for single keys and leases.
+    /// Creates a runner whose calls use this node's KV and lease services.
     public WaitingCalls(
             GroupHandle group, Headers headers, KvService keys, LeaseService leases, Pool places) {
         this.places = places;
         this.calls = new BlockingTenantClient(group, headers, keys, leases);
     }
 
-    /// A call's steps.
+    /// The blocking body of a lock or election call.
     ///
-    /// @param <T> response message
+    /// @param <T> the response type
     interface Steps<T> {
-        /// Makes them, one after the other.
+        /// Runs the call's steps in order.
         ///
-        /// @param client takes responses
+        /// @param client receives the responses
         void run(BlockingTenantClient calls, Client<T> client) throws InterruptedException;
     }
 
-    /// A call's place among those that wait. Belongs to the call's thread.
+    /// The slots that one call holds of its tenant's limit on waiting calls. Used only by the
+    /// call's thread.
     static final class Place {
-        /// The heap that one place stands for.
+        /// The amount of heap that one slot represents.
         private static final int PLACE_BYTES = 16 << 10;
 
         private final Share places;
@@ -60,7 +62,7 @@ public final class WaitingCalls {
             this.places = places;
         }
 
-        /// Takes the place if the call does not have it yet, and returns whether it has it now.
+        /// Takes a slot if the call has none yet, and returns whether the call holds one.
         boolean tryTake() {
             if (taken == 0 && places.tryTake(1)) {
                 taken = 1;
@@ -68,14 +70,17 @@ public final class WaitingCalls {
             return taken > 0;
         }
 
-        /// @throws StatusRuntimeException if the tenant has no place left
+        /// Takes a slot if the call has none yet.
+        ///
+        /// @throws StatusRuntimeException if the tenant has no slot left
         void take() {
             take(0);
         }
 
-        /// Takes further places for a large key or value that the call keeps while it waits.
+        /// Takes a slot, plus further slots for a large key or value that the call keeps while it
+        /// waits.
         ///
-        /// @throws StatusRuntimeException if the tenant has too few places left
+        /// @throws StatusRuntimeException if the tenant has too few slots left
         void take(int keptBytes) {
             // The watch has a copy of the key.
             long missing = 1 + 2L * keptBytes / PLACE_BYTES - taken;
@@ -91,11 +96,12 @@ public final class WaitingCalls {
         }
     }
 
-    /// Who called.
+    /// The client's side of a waiting call: its response stream, a signal that the stream is
+    /// writable, and the call's slot.
     ///
-    /// @param <T> response message
+    /// @param <T> the response type
     record Client<T>(ServerCallStreamObserver<T> observer, Semaphore ready, Place place) {
-        /// Sends a response, when there is room for it.
+        /// Sends a response, blocking until the stream is writable.
         void send(T response) throws InterruptedException {
             while (!observer.isReady()) {
                 ready.acquire();
@@ -104,7 +110,7 @@ public final class WaitingCalls {
         }
     }
 
-    /// Begins a call; within the service's method.
+    /// Starts a call on its own virtual thread. Must be called within the gRPC service method.
     <T> void begin(StreamObserver<T> observer, Steps<T> steps) {
         ServerCallStreamObserver<T> call = (ServerCallStreamObserver<T>) observer;
         Client<T> client =
@@ -114,7 +120,7 @@ public final class WaitingCalls {
                 Thread.ofVirtual()
                         .name("lattice-waiting")
                         .unstarted(
-                                // The context says whose call it is.
+                                // The context identifies the tenant and the caller.
                                 Credentials.lasting(Context.current())
                                         .wrap(() -> {
                                             try {
@@ -137,7 +143,7 @@ public final class WaitingCalls {
             try {
                 steps.run(calls, client);
             } finally {
-                // Before the call ends: the client's next call may need the place.
+                // Release before the call ends, because the client's next call may need the slot.
                 client.place().release();
             }
             client.observer().onCompleted();
@@ -156,8 +162,9 @@ public final class WaitingCalls {
         }
     }
 
-    /// Does what a call leaves behind when it fails. Not interrupted by what interrupted the call; what fails here fails
-    /// silently for the client, as in etcd: the lease ends what is left.
+    /// Cleans up after a failed call. A pending interrupt does not abort the cleanup. As in etcd, a
+    /// failure of the cleanup is not reported to the client, because the lease's expiry removes
+    /// what is left.
     static void cleanUp(Cleaning cleaning) {
         boolean interrupted = Thread.interrupted();
         try {
@@ -174,7 +181,7 @@ public final class WaitingCalls {
         }
     }
 
-    /// A part of a call that runs when it fails.
+    /// A cleanup action that runs when a call fails.
     interface Cleaning {
         void run() throws InterruptedException;
     }

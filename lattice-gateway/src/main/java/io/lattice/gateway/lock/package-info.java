@@ -1,5 +1,7 @@
-/// Locks and elections: the recipes of etcd's clients, played here for clients that have none, by way of the services for keys
-/// and leases. Each call is a virtual thread, the only ones of the gateway's services that may block.
+/// Implements etcd's Lock and Election services. They run the recipes of etcd's client library on
+/// the server, on top of the KV and lease services, for clients that lack their own implementation.
+/// Each call runs on a virtual thread. These are the only gRPC services of the gateway that may
+/// block.
 @NullMarked
 package io.lattice.gateway.lock;
 
