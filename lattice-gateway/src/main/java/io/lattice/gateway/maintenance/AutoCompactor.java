@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Compacts the history of the tenants whose policy asks for it, while this node leads: by the same command as a client's
-/// compaction, with etcd's words in the log.
+/// Automatically compacts the revision history of each tenant that has a compaction policy, while
+/// this node is the leader. It proposes the same command as a client's `Compact` request, and its
+/// log messages match etcd's.
 ///
-/// Started and stopped once. Looks run on one thread at a time.
+/// An instance is started once and stopped once. Polls run on one thread at a time.
 public final class AutoCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
 
@@ -39,8 +40,10 @@ public final class AutoCompactor {
     private final LongSupplier clock;
     private final Map<Integer, History> histories = new HashMap<>();
 
-    /// @param tenants asked at each look, since policies may change
-    /// @param clock nanoseconds that never go back
+    /// Creates the compactor for one Raft group.
+    ///
+    /// @param tenants supplies the tenants; called on each poll, because policies may change
+    /// @param clock a monotonic clock in nanoseconds
     public AutoCompactor(GroupHandle group, Supplier<List<Tenant>> tenants, LongSupplier clock) {
         this.group = group;
         this.tenants = tenants;
@@ -58,12 +61,13 @@ public final class AutoCompactor {
                 }
             }
         } catch (StoreUnavailableException e) {
-            // A snapshot is being installed, so this node doesn't lead; or it stops.
-            LOG.debug("not looking at histories", e);
+            // Either a snapshot is being installed, so this node is not the leader, or the node is
+            // stopping.
+            LOG.debug("skipping auto compaction: the store is unavailable", e);
         }
     }
 
-    /// The tenant's history by the policy of now; null if nothing is to be compacted.
+    /// Returns the tenant's compaction state for its current policy, or null if compaction is off.
     private @Nullable History follow(Tenant tenant) {
         CompactionPolicy policy = tenant.service().compaction();
         History known = histories.get(tenant.keyspace());
@@ -154,7 +158,7 @@ public final class AutoCompactor {
         return TimeUnit.NANOSECONDS.toMillis(nanos) + "ms";
     }
 
-    /// What is known of one tenant's. Owned by the thread that looks.
+    /// The auto-compaction state of one tenant. Owned by the polling thread.
     private static final class History {
         private final CompactionPolicy policy;
         private final CompactionSchedule schedule;
@@ -166,12 +170,13 @@ public final class AutoCompactor {
         }
     }
 
-    /// How a compaction ended.
+    /// The end time and result of a compaction.
     ///
-    /// @param failure null if the history is compacted
+    /// @param failure the error message, or null if the history was compacted
     private record Ended(long nanos, @Nullable String failure) {}
 
-    /// One compaction. The next look sees how it ended, since nobody may be kept waiting by a log on the thread that applies.
+    /// One proposed compaction. It only records its result, and the next poll logs it, because
+    /// logging must not delay the apply thread.
     private final class Attempt implements Proposer.Completion {
         private final long revision;
         private final long beganNanos;
@@ -184,7 +189,7 @@ public final class AutoCompactor {
 
         @Override
         public void done(Outcome outcome) {
-            // Somebody else may have compacted more meanwhile.
+            // COMPACTED counts as success: a client may have compacted further in the meantime.
             end(
                     outcome instanceof Outcome.Refused(var refusal) && refusal != Refusal.COMPACTED
                             ? refusal.text()

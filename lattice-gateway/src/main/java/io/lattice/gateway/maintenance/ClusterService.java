@@ -32,8 +32,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// etcdserverpb.Cluster: lists and changes the members. Headers of this service carry no revision in etcd. With a control plane the
-/// manifest says who the members are, and changing them here is refused.
+/// Implements etcd's Cluster gRPC service (`etcdserverpb.Cluster`), which lists and changes the
+/// members. As in etcd, its response headers carry no revision.
+///
+/// If the cluster has a control plane, the control plane's manifest (its declared cluster
+/// configuration) defines the members, and this service refuses membership changes.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private static final Status IN_MANIFEST =
             Status.FAILED_PRECONDITION.withDescription(
@@ -47,11 +50,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final MemberChanges changes;
     private final boolean standalone;
 
-    /// @param gate what wants the newest membership has to pass it
-    /// @param standalone whether clients change the members; with a control plane its manifest does
-    /// @param strict whether members are changed only while enough of them answer
+    /// Creates the service for one Raft group.
+    ///
+    /// @param gate the check that requests for the latest membership must pass
+    /// @param standalone whether clients may change the members; false if a control plane manages
+    ///     them
+    /// @param strict whether changes are allowed only while enough members respond
     /// @param timeout how long a change may take
-    /// @param scheduler for what is waited for
+    /// @param scheduler runs the polls that wait for a change
     public ClusterService(
             GroupHandle group,
             Headers headers,
@@ -91,7 +97,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         Reply<MemberAddResponse> reply = new Reply<>(observer);
         reply.guard(() -> {
             List<String> urls = PeerUrls.ofNew(request.getPeerURLsList());
-            // As in etcd: whoever asks again within a second asks for the same member.
+            // As in etcd, a retry within the same second yields the same member ID.
             ClusterMember added =
                     ClusterMember.newBuilder()
                             .setId(
@@ -179,9 +185,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         change(reply, () -> CompletableFuture.completedFuture(true), change, answer);
     }
 
-    /// Makes a change when all is applied that was acknowledged before, and answers with the members after it.
+    /// Makes a change once all previously acknowledged writes are applied, and responds with the
+    /// resulting members.
     ///
-    /// @param possible whether there is any use in waiting for that
+    /// @param possible checks whether that wait can succeed
     private void change(
             Reply<?> reply,
             Supplier<CompletableFuture<Boolean>> possible,

@@ -3,15 +3,17 @@ package io.lattice.gateway.maintenance;
 import io.lattice.cp.policy.CompactionPolicy;
 import org.jspecify.annotations.Nullable;
 
-/// Says when one tenant's history is due to be compacted, and up to which revision, by the rules of etcd's auto-compaction. Knows
-/// no clock: each call says what time it is, in nanoseconds of one clock.
+/// Decides when one tenant's history is due for compaction, and up to which revision, following the
+/// rules of etcd's auto-compaction. A schedule has no clock of its own. Each call passes the
+/// current time, in nanoseconds of the same clock.
 ///
-/// Owned by the thread that looks. It looks on every member, so that one that comes to lead knows the past.
+/// A schedule is owned by the polling thread. Every member polls its schedules, so that a member
+/// that becomes the leader already knows the earlier revisions.
 sealed interface CompactionSchedule permits PeriodicSchedule, RevisionSchedule {
-    /// What there is to do.
+    /// The result of a poll when no compaction is due.
     int NOTHING = 0;
 
-    /// The schedule of a policy from now on; null if it compacts nothing.
+    /// Returns a schedule for the policy that starts at `now`, or null if compaction is off.
     static @Nullable CompactionSchedule of(CompactionPolicy policy, long now) {
         return switch (policy) {
             case CompactionPolicy.Off _ -> null;
@@ -22,19 +24,20 @@ sealed interface CompactionSchedule permits PeriodicSchedule, RevisionSchedule {
         };
     }
 
-    /// Takes note of the newest revision.
+    /// Records the latest revision and checks whether a compaction is due.
     ///
-    /// @param compacted the revision up to which the history is compacted
-    /// @param leads whether this node would compact
-    /// @return the revision to compact, or [#NOTHING]
+    /// @param compacted the revision up to which the history is already compacted
+    /// @param leads whether this node would run a compaction that is due
+    /// @return the revision to compact to, or [#NOTHING]
     long poll(long now, long revision, long compacted, boolean leads);
 
-    /// What was due is done. If nobody says so, it is due again after [#retryNanos].
+    /// Records that the due compaction succeeded. Without this call, it becomes due again after
+    /// [#retryNanos].
     void done(long now);
 
-    /// How long a compaction that failed has to wait.
+    /// Returns the delay before a failed compaction is retried.
     long retryNanos();
 
-    /// The mode's name in etcd's log.
+    /// Returns the name that etcd's log uses for this compaction mode.
     String mode();
 }

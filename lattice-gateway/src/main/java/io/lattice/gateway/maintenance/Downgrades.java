@@ -6,13 +6,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What a Downgrade is answered. Bad requests get etcd's errors. A good one is refused too: it would prepare etcd's data for
-/// an older etcd, and here there is none. So there is never one to cancel, which succeeds as in etcd.
+/// Decides the response to etcd's `Downgrade` request, which Lattice does not support. Invalid
+/// requests get etcd's errors. A valid request is refused too, because a downgrade prepares the
+/// data for an older etcd and Lattice has no etcd data. There is therefore never a downgrade to
+/// cancel, and a cancel request succeeds, as in etcd.
 final class Downgrades {
-    /// What etcd answers as the version of its cluster.
+    /// The cluster version that etcd reports.
     static final String CLUSTER_VERSION = "3.7";
 
-    /// The one version that an etcd 3.7 may go down to.
+    /// The major version of 3.6, the only version to which etcd 3.7 can downgrade.
     private static final String MAJOR = "3";
 
     private static final String MINOR = "6";
@@ -25,7 +27,7 @@ final class Downgrades {
 
     private Downgrades() {}
 
-    /// Why a request is refused; null if it isn't.
+    /// Returns the status with which to refuse a request, or null if the request succeeds.
     static @Nullable Status refusal(DowngradeRequest request) {
         return switch (request.getAction()) {
             case VALIDATE, ENABLE -> refusal(request.getVersion());

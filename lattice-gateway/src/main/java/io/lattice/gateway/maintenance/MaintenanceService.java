@@ -41,25 +41,28 @@ import io.lattice.statemachine.query.QueryExecutor;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 
-/// etcdserverpb.Maintenance: status, content hashes, alarms, reclaiming space and moving the leader. What isn't here answers
-/// Unimplemented with its name.
+/// Implements etcd's Maintenance gRPC service (`etcdserverpb.Maintenance`): status, data hashes,
+/// alarms, defragmentation, snapshots, downgrade requests and leadership transfer. A method that is
+/// not implemented fails with `UNIMPLEMENTED` and the method's name.
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
-    /// The etcd release whose behaviour is served. Kubernetes decides by it what it may rely on.
+    /// The etcd release whose behaviour Lattice provides. Kubernetes uses this version to decide
+    /// which features it may rely on.
     public static final String ETCD_VERSION = "3.7.3";
 
-    /// What etcd of that release reports for its storage.
+    /// The storage version that this etcd release reports.
     public static final String STORAGE_VERSION = "3.7.0";
 
-    /// What an etcd has that stores nothing. Its clients divide by the size.
+    /// The database size of an empty etcd, and the minimum reported. Clients divide by the size.
     private static final long EMPTY_BYTES = 20 << 10;
 
-    /// What etcd reports as the quota if there is none.
+    /// The quota that etcd reports when there is none.
     private static final long NO_QUOTA = -1;
 
-    /// Of an etcd's log; Ratis counts from 0.
+    /// The first index of etcd's log. Ratis counts from 0.
     private static final long FIRST_INDEX = 1;
 
-    /// Without a leader nothing is applied, and etcdctl waits for 5 s.
+    /// How long defragmentation waits for a command to be applied. Nothing is applied without a
+    /// leader, and etcdctl times out after 5 s.
     private static final Duration DEFRAGMENT_PATIENCE = Duration.ofSeconds(2);
 
     private static final Status TRANSFER_TOO_SLOW =
@@ -73,9 +76,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final LinearizableGate gate;
     private final SnapshotStreams snapshots;
 
-    /// @param scans runs what may take long
-    /// @param gate what administers has to pass it
-    /// @param answers memory for what clients take slowly
+    /// Creates the service for one Raft group.
+    ///
+    /// @param scans runs work that may take long
+    /// @param gate the check that administrative requests must pass
+    /// @param answers the memory budget for responses that clients read slowly
     public MaintenanceService(
             GroupHandle group,
             Headers headers,
@@ -140,14 +145,14 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return response.build();
     }
 
-    /// What of a tenant's bytes holds data, if it is with them as with those of the whole store.
+    /// Estimates a tenant's live bytes, assuming the same live ratio as in the whole store.
     private static long inUse(StateStore store, long stored) {
         long all = store.sizeBytes();
         long live = Math.min(all, store.liveBytes());
         return all == 0 ? stored : Math.max(1, Math.round((double) stored * live / all));
     }
 
-    /// As etcd writes the message: without what is zero.
+    /// Formats an alarm as etcd does, omitting a member ID of zero.
     private static String text(AlarmMember alarm) {
         String member =
                 alarm.getMemberID() == 0
@@ -164,7 +169,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         reply.guard(() -> scans.of(keyspace).execute(hash));
     }
 
-    /// Until the store is to be replaced, which waits for all views.
+    /// Hashes the tenant's keys. Aborts if the store is about to be replaced, because the
+    /// replacement waits for all read views to close.
     private HashKVResponse hashKv(int keyspace, long revision) {
         StateStore store = group.store();
         try (ReadView view = store.view()) {
@@ -210,7 +216,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         });
     }
 
-    /// Alarms are the tenant's. Listing them is linearizable, as in etcd.
+    /// Lists, raises or clears the calling tenant's alarms. Listing is linearizable, as in etcd.
     @Override
     public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
         Reply<AlarmResponse> reply = new Reply<>(observer);
@@ -223,7 +229,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                         new CommandResponder<>(reply));
     }
 
-    /// Has what the tenant deleted and compacted leave this node's disk. Nobody has to wait for it.
+    /// Frees the disk space of the tenant's deleted and compacted data on this node. Other requests
+    /// are not blocked in the meantime.
     @Override
     public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
         Reply<DefragmentResponse> reply = new Reply<>(observer);
@@ -244,7 +251,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         });
     }
 
-    /// This node's state, as in etcd: a node that has lost the others can still be saved.
+    /// Streams a snapshot of the tenant's data from this node's local state. As in etcd, a node
+    /// that has lost contact with the others can therefore still be backed up.
     @Override
     public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
         snapshots.begin(

@@ -23,15 +23,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Changes the members of a cluster without a control plane. What is agreed is in the state; the leader then has Raft follow, one member at
-/// a time. Thread-safe.
+/// Adds, removes, updates and promotes the members of a cluster that has no control plane. A change
+/// is first committed to the member list in the replicated state. The leader then updates the Raft
+/// configuration to match, one member at a time. Thread-safe.
 ///
-/// A member that was added counts in no majority before its node is there and has the data. One that is removed or promoted is waited for,
-/// so that whoever is answered can stop the removed one, or rely on the promoted one.
+/// An added member does not count toward the quorum until its node is running and has the data. A
+/// removal or promotion completes only after it has taken effect in Raft. After the response, the
+/// client can therefore stop the removed member or rely on the promoted one.
 final class MemberChanges {
     private static final long POLL_MS = 50;
 
-    /// For a learner to say how far it is.
+    /// Timeout for a peer's response, for example a learner's report of its progress.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final MemberDirectory directory;
@@ -39,8 +41,10 @@ final class MemberChanges {
     private final Duration timeout;
     private final Executor scheduler;
 
+    /// Creates the handler for one Raft group.
+    ///
     /// @param timeout how long a change may wait for Raft
-    /// @param scheduler shared by all groups
+    /// @param scheduler runs the polls; shared by all groups
     MemberChanges(
             MemberDirectory directory, MemberHealth health, Duration timeout, Executor scheduler) {
         this.directory = directory;
@@ -49,9 +53,10 @@ final class MemberChanges {
         this.scheduler = scheduler;
     }
 
-    /// Makes a change if that is safe. Call it when all is applied that was acknowledged before.
+    /// Makes a change if it is safe. Call it once all previously acknowledged writes are applied.
     ///
-    /// @return the members after it, as MemberList shows them; fails as [ErrorMapper] understands
+    /// @return the members after the change, as `MemberList` shows them; fails with an exception
+    ///     that [ErrorMapper] can map
     CompletableFuture<List<Member>> make(ChangeMembers.Builder wanted) {
         AgreedMembers members = directory.members();
         List<String> leaving = directory.leaving();
@@ -68,13 +73,15 @@ final class MemberChanges {
                 .thenCompose(_ -> health.allows(members, change))
                 .thenCompose(safe -> safe ? propose(change) : refused(Refusal.UNHEALTHY_CLUSTER))
                 .thenCompose(after -> {
-                    // Now: when Raft has followed, a leader that was removed has closed its store.
+                    // List the members first: a removed leader closes its store once Raft has
+                    // changed.
                     List<Member> listed = directory.list(after);
                     return followed(members, change).thenApply(_ -> listed);
                 });
     }
 
-    /// Makes a learner a voter if it stores all that is committed now within a second.
+    /// Promotes a learner to a voter, provided that within one second it stores all entries that
+    /// are committed at the time of the call.
     CompletableFuture<List<Member>> promote(long id) {
         Optional<ClusterMember> member = directory.members().find(id);
         if (member.isEmpty()) {
@@ -131,7 +138,8 @@ final class MemberChanges {
         return after;
     }
 
-    /// Completes when Raft has followed a change of which that is expected at once; fails if it has not when time is up.
+    /// Waits until a removal or promotion has taken effect in Raft, and fails on timeout. Other
+    /// changes complete immediately.
     private CompletableFuture<Void> followed(AgreedMembers before, ChangeMembers change) {
         long deadlineNanos = System.nanoTime() + timeout.toNanos() / 2;
         return switch (change.getChangeCase()) {
@@ -147,7 +155,8 @@ final class MemberChanges {
         };
     }
 
-    /// Who removes a member again may have been told before that time was up, and stops it when it is unknown.
+    /// Waits for pending removals if the request removes an unknown member. The client may be
+    /// retrying after a timeout, and will stop the member when it gets "member not found".
     private CompletableFuture<Void> removedBefore(
             AgreedMembers members, ChangeMembers change, List<String> leaving) {
         if (!change.hasRemove() || members.find(change.getRemove()).isPresent()) {
@@ -160,7 +169,8 @@ final class MemberChanges {
                         .toArray(CompletableFuture<?>[]::new));
     }
 
-    /// One that is dispensable may count a while longer.
+    /// Waits until a node has left the Raft configuration. Skips the wait if the node is down and
+    /// the other voters form a quorum without it.
     private CompletableFuture<Void> removed(String raftId, long deadlineNanos) {
         GroupHandle raft = directory.raft();
         return raft.peers()
@@ -185,7 +195,8 @@ final class MemberChanges {
         return CompletableFuture.completedFuture(isDone);
     }
 
-    /// Completes with whether a member is a voter by a committed configuration, and knows it.
+    /// Completes with whether a member is a voter in a committed configuration and knows that it
+    /// is.
     private CompletableFuture<Boolean> votes(long id) {
         GroupHandle raft = directory.raft();
         String raftId = raft.agreedMembers().find(id).flatMap(directory::raftIdOf).orElse("");
@@ -195,7 +206,7 @@ final class MemberChanges {
                 : raft.peers().isReadyToVote(raftId, index.getAsLong(), PATIENCE_NANOS);
     }
 
-    /// Asks again and again until the answer is yes, and answers no when time is up.
+    /// Polls until the result is true. Completes with false when the deadline passes.
     private CompletableFuture<Boolean> ask(
             Supplier<CompletableFuture<Boolean>> question, long deadlineNanos) {
         return question.get()

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Who is in the cluster, as clients see it. If the members have agreed on that, they say it; else Raft's configuration does.
+/// Provides the cluster's membership as clients see it. The source is the agreed member list in the
+/// replicated state. If that list is empty, the source is the Raft configuration.
 record MemberDirectory(GroupHandle raft) {
-    /// The members of now.
+    /// Returns the current members.
     AgreedMembers members() {
         AgreedMembers agreed = raft.agreedMembers();
         return agreed.isEmpty()
@@ -30,14 +31,15 @@ record MemberDirectory(GroupHandle raft) {
                 .build();
     }
 
-    /// What every node has told about itself, by node id.
+    /// Returns the details that each node has published about itself, by node ID.
     Map<String, PublishMember> published() {
         try (ReadView view = raft.store().view()) {
             return view.members();
         }
     }
 
-    /// Members as MemberList shows them, in their order. One that has never started has neither a name nor client URLs, as in etcd.
+    /// Converts members to their `MemberList` form, keeping their order. As in etcd, a member that
+    /// has never started has neither a name nor client URLs.
     List<Member> list(List<ClusterMember> members) {
         Map<String, PublishMember> published = published();
         return members.stream()
@@ -60,7 +62,7 @@ record MemberDirectory(GroupHandle raft) {
                 .toList();
     }
 
-    /// The Raft identities of nodes that were removed, and that Raft still has.
+    /// Returns the Raft IDs of nodes that were removed but are still in the Raft configuration.
     List<String> leaving() {
         AgreedMembers members = members();
         return raft.members().stream()
@@ -71,7 +73,7 @@ record MemberDirectory(GroupHandle raft) {
                 .toList();
     }
 
-    /// The Raft identity of the node that a member is; empty if Raft doesn't have it.
+    /// Returns the Raft ID of a member's node, or empty if it is not in the Raft configuration.
     Optional<String> raftIdOf(ClusterMember member) {
         AgreedMembers members = members();
         return raft.members().stream()

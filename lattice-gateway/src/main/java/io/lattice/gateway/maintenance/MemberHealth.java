@@ -9,11 +9,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Whether so many voters answer this node that a change of the members is safe. The rules are those of `mayAddMember` and
-/// `mayRemoveMember` in etcd's `server/etcdserver/server.go`. But there a connection has to be 5 s old; here this node has to have the group
-/// open for so long, and the members are asked.
+/// Checks whether enough voters respond to this node for a membership change to be safe. The rules
+/// are those of `mayAddMember` and `mayRemoveMember` in etcd's `server/etcdserver/server.go`, with
+/// one difference. etcd requires each peer connection to be 5 s old. Lattice requires this node to
+/// have had the Raft group open for 5 s, and it probes the members.
 final class MemberHealth {
-    /// For an answer, which takes next to no work.
+    /// Timeout for a probe, which takes a member almost no work.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -22,22 +23,23 @@ final class MemberHealth {
     private final boolean strict;
     private final long openedNanos = System.nanoTime();
 
-    /// Made when the group is opened.
+    /// Creates the check. Must be called when the group is opened.
     ///
-    /// @param strict false if every change counts as safe
+    /// @param strict false to treat every change as safe
     MemberHealth(MemberDirectory directory, boolean strict) {
         this.directory = directory;
         this.strict = strict;
     }
 
-    /// Whether there is any use in waiting for a majority. Never fails.
+    /// Completes with whether a quorum responds, so that waiting for one makes sense. Never fails.
     CompletableFuture<Boolean> mayChange() {
         return strict
                 ? directory.raft().peers().hasMajority(PATIENCE_NANOS)
                 : CompletableFuture.completedFuture(true);
     }
 
-    /// Whether a change is safe, by who answers now. Never fails.
+    /// Completes with whether a change is safe, given the voters that currently respond. Never
+    /// fails.
     CompletableFuture<Boolean> allows(AgreedMembers members, ChangeMembers change) {
         if (!strict) {
             return CompletableFuture.completedFuture(true);
@@ -66,7 +68,7 @@ final class MemberHealth {
         int others = voters(members).size() - 1;
         return answering(members)
                 .thenApply(all ->
-                        // Who is down already takes nothing away.
+                        // Removing a member that is already down does not reduce availability.
                         raftId.filter(all::contains).isEmpty()
                                 || (isOld() && all.size() - 1 >= 1 + others / 2));
     }

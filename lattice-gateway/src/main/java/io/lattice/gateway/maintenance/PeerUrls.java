@@ -7,24 +7,26 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The peer URLs that clients give members: http or https, a host and a port, and no path, as in etcd's `client/pkg/types/urls.go`. Unix
-/// sockets, which etcd takes too, are refused: no Raft port is there.
+/// Validates and orders the peer URLs that clients assign to members. As in etcd's
+/// `client/pkg/types/urls.go`, a URL has the scheme http or https, a host and a port, and no path.
+/// Unlike etcd, Lattice refuses Unix sockets, because Raft does not listen on them.
 final class PeerUrls {
     private static final List<String> SCHEMES = List.of("http://", "https://");
 
     private PeerUrls() {}
 
-    /// The URLs of a new member as etcd keeps them, in order.
+    /// Returns the URLs for a member that is being added, sorted as etcd stores them.
     ///
-    /// @throws RefusalException if one is none, or there is none
+    /// @throws RefusalException if a URL is invalid or the list is empty
     static List<String> ofNew(List<String> urls) {
         return require(urls).stream().sorted().toList();
     }
 
-    /// The URLs that a member is given instead of its former ones. Others use the first: that is where it is now, if it may stay there.
+    /// Returns the replacement URLs of an existing member. Peers use the first URL, so the member's
+    /// current address comes first if it is in the list.
     ///
-    /// @param address where it is, "host:port"
-    /// @throws RefusalException if one is none, or there is none
+    /// @param address the member's current address, as "host:port"
+    /// @throws RefusalException if a URL is invalid or the list is empty
     static List<String> ofMember(String address, List<String> urls) {
         return require(urls).stream()
                 .sorted(Comparator.comparing(url -> !isAt(address, url)))

@@ -5,23 +5,26 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
-/// Keeps what was written in the last `period`: compacts once in that time, but every hour if it is longer. The first
-/// compaction comes when a period has passed since the start, since older revisions have no time.
+/// The auto-compaction schedule that retains the history written in the last `period` (etcd's
+/// periodic mode). It compacts once per period, or every hour if the period is longer. The first
+/// compaction happens one full period after the start, because the age of earlier revisions is
+/// unknown.
 final class PeriodicSchedule implements CompactionSchedule {
     private static final long INTERVAL_NANOS_MAX = TimeUnit.HOURS.toNanos(1);
     private static final int LOOKS_PER_INTERVAL = 10;
 
-    /// Bounds what is remembered, however long the period is.
+    /// Bounds the number of samples kept, however long the period is.
     private static final int SAMPLES_PER_PERIOD_MAX = 1_000;
 
-    /// The newest revision at some time.
+    /// The latest revision at a point in time.
     private record Sample(long nanos, long revision) {}
 
     private final long period;
     private final long interval;
     private final long sampling;
 
-    /// Oldest first. The first one is the newest that is as old as the period, once there is one.
+    /// The samples, oldest first. Once a sample is at least one period old, the first element is
+    /// the newest such sample.
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     private long lookedNanos;
@@ -62,7 +65,7 @@ final class PeriodicSchedule implements CompactionSchedule {
         }
     }
 
-    /// The newest revision of that time; 0 if nobody looked then.
+    /// Returns the latest revision at the given time, or 0 if no sample is that old.
     private long revisionAt(long nanos) {
         long found = NOTHING;
         Sample oldest = samples.peekFirst();

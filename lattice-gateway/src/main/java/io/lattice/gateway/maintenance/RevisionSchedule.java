@@ -3,7 +3,8 @@ package io.lattice.gateway.maintenance;
 import io.lattice.statemachine.keyspace.Revision;
 import java.util.concurrent.TimeUnit;
 
-/// Keeps the newest revisions: every five minutes it compacts the others.
+/// The auto-compaction schedule that retains a fixed number of the latest revisions (etcd's
+/// revision mode). It compacts the older revisions every five minutes.
 final class RevisionSchedule implements CompactionSchedule {
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 
@@ -27,7 +28,7 @@ final class RevisionSchedule implements CompactionSchedule {
 
     @Override
     public void done(long now) {
-        // The next look comes at its own time.
+        // The time of the next check does not depend on the result.
     }
 
     @Override

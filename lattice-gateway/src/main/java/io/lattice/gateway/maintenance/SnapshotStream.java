@@ -24,20 +24,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A keyspace on its way to a client that saves it: a database of etcd's and the SHA-256 of that, in pieces, as fast as the client takes them.
-/// All of it shows one revision. Whatever ends it early ends the call with an error.
+/// Streams a snapshot of one tenant's data (its keyspace) to a client for the `Snapshot` call. It
+/// sends a database file in etcd's format, followed by the file's SHA-256. The data is sent in
+/// chunks, as fast as the client reads them, and all of it reflects a single revision. If the
+/// stream ends early for any reason, the call fails with an error.
 ///
-/// Its thread runs it; the call and the memory wake that thread.
+/// The stream runs on its own thread. Callbacks from the gRPC call and from the response memory
+/// budget wake that thread.
 final class SnapshotStream implements ResponseMemory.Holder {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStream.class);
 
-    /// As etcd's.
+    /// The chunk size, which is the same as etcd's.
     private static final int PIECE_BYTES = 32 << 10;
 
-    /// Pieces on their way, and a large record with its page.
+    /// The memory claimed for the chunks in flight and for one large record with its page.
     private static final long MEMORY_BYTES = 2 << 20;
 
-    /// Between two looks whether the store is to be replaced, which waits for all views.
+    /// The interval between checks whether the store is about to be replaced. The replacement waits
+    /// for all read views to close.
     private static final long POLL_MS = 1_000;
 
     private final GroupHandle group;
@@ -45,10 +49,12 @@ final class SnapshotStream implements ResponseMemory.Holder {
     private final int keyspace;
     private final ServerCallStreamObserver<SnapshotResponse> call;
 
-    /// Why it ends before its time.
+    /// The reason for ending the stream early, or null.
     private volatile @Nullable Status cutOff;
 
-    /// @param call that has just begun
+    /// Creates the stream and registers its handlers on the call.
+    ///
+    /// @param call a call that has just started
     SnapshotStream(
             GroupHandle group,
             ResponseMemory memory,
@@ -117,7 +123,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
         }
     }
 
-    /// Waits until something holds, as long as the snapshot is wanted.
+    /// Waits until a condition holds. Throws if the snapshot has to be aborted.
     private synchronized void await(BooleanSupplier condition, StateStore store) {
         requireWanted(store);
         while (!condition.getAsBoolean()) {
@@ -131,8 +137,10 @@ final class SnapshotStream implements ResponseMemory.Holder {
         }
     }
 
-    /// @throws StatusRuntimeException if nobody wants the snapshot any more
-    /// @throws StoreUnavailableException if the store is to be replaced
+    /// Checks that the snapshot should continue.
+    ///
+    /// @throws StatusRuntimeException if the client has cancelled or has stopped reading
+    /// @throws StoreUnavailableException if the store is about to be replaced
     private void requireWanted(StateStore store) {
         Status reason = cutOff;
         if (reason != null) {
@@ -143,7 +151,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
         }
     }
 
-    /// Cuts what is written into messages, each sent when there is room for it.
+    /// Splits the written bytes into response messages and sends each when the call is writable.
     private final class Pieces extends OutputStream {
         private final StateStore store;
         private final ResponseMemory.Claim claim;

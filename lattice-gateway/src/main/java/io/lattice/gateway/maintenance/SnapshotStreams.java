@@ -8,8 +8,9 @@ import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.raft.GroupHandle;
 
-/// The snapshots that clients of a group are saving. Each has a thread, since it goes through all of a keyspace twice and waits for its client
-/// in between. Thread-safe.
+/// Starts the `Snapshot` calls of one Raft group and enforces each tenant's limit on concurrent
+/// snapshots. Each snapshot gets its own thread, because it scans all of the tenant's data twice
+/// and blocks while waiting for its client. Thread-safe.
 final class SnapshotStreams {
 
     private final GroupHandle group;
@@ -22,7 +23,7 @@ final class SnapshotStreams {
         this.memory = memory;
     }
 
-    /// Answers a call, or refuses it if the tenant has no place for another snapshot.
+    /// Starts serving a call, or refuses it if the tenant has reached its limit on snapshots.
     void begin(int keyspace, ServerCallStreamObserver<SnapshotResponse> call) {
         Share share = places.of(keyspace);
         Status refusal = share.takeOrRefuse(1);

@@ -17,8 +17,9 @@ import io.lattice.statemachine.txn.RequestChecks;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses the requests that store something while [SpaceKeeper] finds their tenant full, whether
-/// its alarm stands or not. They are the requests that the alarm NOSPACE refuses. Thread-safe.
+/// A gRPC interceptor that refuses requests that store data while [SpaceKeeper] finds their tenant
+/// over its storage quota. It refuses the same requests as the NOSPACE alarm, but does so whether
+/// or not that alarm is active. Thread-safe.
 public record SpaceGate(SpaceKeeper space) implements ServerInterceptor {
     private static final Set<String> STORING =
             Set.of(
@@ -38,7 +39,8 @@ public record SpaceGate(SpaceKeeper space) implements ServerInterceptor {
                 : service;
     }
 
-    /// Checks when the request is complete, which a client can delay for as long as it likes.
+    /// Checks the quota when the request is complete rather than when the call starts, because a
+    /// client can delay its request indefinitely.
     private static final class Listener<Q> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;
         private final SpaceKeeper space;

@@ -28,32 +28,37 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Measures what each tenant of a group stores on this node, and holds it to its quota.
+/// Measures how much each tenant of a Raft group stores on this node, and enforces the tenant's
+/// storage quota.
 ///
-/// The size differs from replica to replica, so no replica may refuse a write by its own measure
-/// while applying. The leader's measure becomes the alarm NOSPACE, which is the same everywhere. A
-/// tenant can disarm its alarm, so each node also refuses writes before the log while the tenant is
-/// *full* by its own measure ([SpaceGate]). A tenant can exceed its quota by what it writes between
-/// two polls.
+/// The size differs between replicas, so a replica must not use its own measurement to refuse a
+/// write while applying it. Instead, the leader raises the replicated NOSPACE alarm based on its
+/// measurement. A tenant can disarm its alarm, so each node also refuses writes before proposing
+/// them while the tenant is *full* by the node's own measurement ([SpaceGate]). A tenant can exceed
+/// its quota by the amount that it writes between two polls.
 ///
-/// A node reclaims the space of a tenant that is over its quota after each compaction, because only
-/// administrators may defragment. A follower does that before it trusts its own measure, unless the
-/// alarm confirms it: its disk may just hold more garbage than the leader's.
+/// While a tenant is over its quota, a node reclaims the tenant's disk space after each compaction,
+/// because only administrators may defragment. A follower's disk may simply hold more garbage than
+/// the leader's. A follower therefore reclaims space before it trusts its own measurement, unless
+/// the alarm confirms the measurement.
 ///
-/// Started and stopped once. Polls run on one thread, reclaiming on another.
+/// An instance is started once and stopped once. Polls run on one thread, and reclaiming runs on
+/// another.
 public final class SpaceKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceKeeper.class);
 
     /// The pause between two calls of [#poll].
     public static final Duration POLL_PAUSE = Duration.ofMillis(200);
 
-    /// What isn't applied fails by itself.
+    /// Effectively no timeout. A proposal that is not applied fails with its own timeout.
     private static final Duration UNBOUNDED = Duration.ofDays(1);
 
-    /// Flushing makes the measure exact, and a small table each time.
+    /// The minimum time between flushes. A flush makes the measurement exact, but creates a small
+    /// table file each time.
     private static final long FLUSH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /// Writes go on only when so much of the quota is in use, or they would soon be refused again.
+    /// The fraction of the quota to which usage must fall before the alarm is cleared
+    /// automatically. Without this margin, writes would soon be refused again.
     private static final double RECOVERED = 0.9;
 
     /// The pause after a reclaim, as a multiple of its duration. A tenant can compact at any rate.
@@ -67,8 +72,10 @@ public final class SpaceKeeper implements AutoCloseable {
     private final ExecutorService reclaims = OnDemandThread.named("lattice-reclaim");
     private long flushedNanos = System.nanoTime() - FLUSH_INTERVAL_NANOS;
 
-    /// @param tenants asked at each look, since quotas may change
-    /// @param memberId in whose name alarms are raised
+    /// Creates the quota enforcement for one group.
+    ///
+    /// @param tenants supplies the tenants; called on each poll, because quotas may change
+    /// @param memberId supplies the member ID under which alarms are raised
     public SpaceKeeper(
             GroupHandle group,
             SpaceReclaimer reclaimer,
@@ -165,16 +172,16 @@ public final class SpaceKeeper implements AutoCloseable {
         return space.over;
     }
 
-    /// Returns whether a tenant's writes have to be refused. Any thread.
+    /// Returns whether a tenant's writes must be refused. May be called from any thread.
     boolean isFull(int keyspace) {
         Space space = spaces.get(keyspace);
         return space != null && space.full;
     }
 
-    /// Raises the alarm for a refused write, as etcd does, unless space is about to come back. Any
-    /// thread.
+    /// Raises the alarm for a refused write, as etcd does, unless space is about to be reclaimed.
+    /// May be called from any thread.
     ///
-    /// @param then runs afterwards, whatever became of the alarm
+    /// @param then runs afterwards, whether or not the alarm was raised
     void raiseAlarm(int keyspace, Runnable then) {
         Space space = spaces.get(keyspace);
         if (space != null && lacksAlarm(space)) {
@@ -194,8 +201,8 @@ public final class SpaceKeeper implements AutoCloseable {
         }
     }
 
-    /// Whether a tenant stores too much. What is in memory can only be guessed, so if that decides, it is brought to tables
-    /// first.
+    /// Returns whether a tenant exceeds its quota. The size of data in memory is only an estimate,
+    /// so that data is flushed first if the result depends on it.
     private boolean isOver(StateStore store, Space space) {
         int keyspace = space.tenant.keyspace();
         long quota = space.tenant.quota().storedBytes();
@@ -212,15 +219,15 @@ public final class SpaceKeeper implements AutoCloseable {
             return false;
         }
         flushedNanos = now;
-        // The view keeps a snapshot from the leader from closing the store meanwhile.
+        // The open view keeps a snapshot installation from closing the store during the flush.
         try (ReadView _ = store.view()) {
             store.flush();
         }
         return store.keyspaceBytes(keyspace, false) > quota;
     }
 
-    /// Reclaims a tenant's space as [SpaceReclaimer#reclaim] does. When the future completes, writes
-    /// are accepted again if the tenant is below its quota. Any thread.
+    /// Reclaims a tenant's space as [SpaceReclaimer#reclaim] does. When the future completes,
+    /// writes are accepted again if the tenant is below its quota. May be called from any thread.
     CompletableFuture<Void> reclaim(Tenant tenant, Executor executor, Duration patience) {
         long compactRevision = group.store().keyspaces().get(tenant.keyspace()).compactRevision();
         return reclaimer
@@ -290,7 +297,8 @@ public final class SpaceKeeper implements AutoCloseable {
                             @Override
                             public void done(Outcome outcome) {
                                 if (outcome instanceof Outcome.Applied applied) {
-                                    // As in etcd: without room made, it comes back with a write.
+                                    // As in etcd, a disarmed alarm returns with the next write
+                                    // unless space is freed.
                                     space.alarmRevision = applied.revision();
                                 }
                                 space.proposing = false;
@@ -306,13 +314,13 @@ public final class SpaceKeeper implements AutoCloseable {
                         });
     }
 
-    /// Stops. What is under way is the proposer's and the store's to end.
+    /// Stops reclaiming. The proposer and the store are responsible for ending work in flight.
     @Override
     public void close() {
         reclaims.shutdownNow();
     }
 
-    /// What is known of one tenant. The polling thread owns what is not volatile.
+    /// The quota state of one tenant. The polling thread owns the fields that are not volatile.
     private static final class Space {
         private static final long NONE = Long.MIN_VALUE;
 
@@ -328,7 +336,8 @@ public final class SpaceKeeper implements AutoCloseable {
         /// Whether the tenant has stayed over its quota since a reclaim. Written under the monitor.
         private volatile boolean verified;
 
-        /// The revision at which the alarm last stood, while the tenant has been over its quota.
+        /// The last revision at which the alarm was active, while the tenant has been over its
+        /// quota.
         private volatile long alarmRevision = NONE;
 
         private volatile long reclaimedRevision;
@@ -340,13 +349,13 @@ public final class SpaceKeeper implements AutoCloseable {
             this.tenant = tenant;
         }
 
-        /// Returns whether the space that compactions have freed has left this disk.
+        /// Returns whether the space that compactions have freed has been reclaimed on this node.
         boolean hasReclaimed(Keyspace state) {
             return state.compactRevision() <= reclaimedRevision;
         }
 
-        /// Another quota makes what was measured worth another look.
-        @SuppressWarnings("ReferenceEquality") // most often it is the same, which needs no look
+        /// Updates the tenant's settings. A changed quota forces another measurement.
+        @SuppressWarnings("ReferenceEquality") // usually the same object, so skip equals
         void follow(Tenant now) {
             if (now != tenant && !now.quota().equals(tenant.quota())) {
                 measuredRevision = NONE;

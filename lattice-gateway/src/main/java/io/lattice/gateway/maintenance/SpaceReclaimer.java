@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Gets back on this node's disk the space of what a tenant has deleted and compacted. RocksDB does it too, when it gets to
-/// it.
+/// Reclaims the disk space of a tenant's deleted and compacted data on this node, on demand.
+/// RocksDB also reclaims that space in the background, but only eventually.
 ///
 /// Thread-safe.
 public final class SpaceReclaimer {
@@ -30,11 +30,13 @@ public final class SpaceReclaimer {
         this.group = group;
     }
 
-    /// Waits until the tenant's last compaction is done, however long that takes, and has what it freed leave the disk.
+    /// Waits without a timeout for the tenant's last compaction to finish, and then reclaims the
+    /// disk space that it freed.
     ///
-    /// @param executor runs what may take long
-    /// @param patience for something to be applied
-    /// @return whether that is all; not so while nothing can be applied, as without a majority: then the newest view may keep some
+    /// @param executor runs work that may take long
+    /// @param patience how long to wait for a no-op command to be applied
+    /// @return whether all space was reclaimed; false if no command can be applied, for example
+    ///     without a quorum, because the store's latest read view may then retain some data
     public CompletableFuture<Boolean> reclaim(Route route, Executor executor, Duration patience) {
         try {
             return reclaim(group.store(), route, executor, patience);
@@ -68,8 +70,8 @@ public final class SpaceReclaimer {
                         executor);
     }
 
-    /// The newest view keeps what the compaction freed for as long as nothing is applied, so something is, which changes
-    /// nothing. Completes with whether it was.
+    /// Proposes a no-op command to replace the store's latest read view, which retains compacted
+    /// data until another command is applied. Completes with whether the command was applied.
     private CompletableFuture<Boolean> freshView(Route route) {
         CompletableFuture<Boolean> applied = new CompletableFuture<>();
         group.proposer()

@@ -1,5 +1,6 @@
-/// What keeps a node and its data in order: etcd's services for those who run it, the quota of stored bytes, and getting back
-/// the space of what was deleted. What takes long runs on threads of its own.
+/// Implements node and data maintenance: etcd's Maintenance and Cluster services for operators,
+/// automatic compaction, storage quotas, and reclaiming the disk space of deleted data.
+/// Long-running work runs on background threads.
 @NullMarked
 package io.lattice.gateway.maintenance;
 
