@@ -22,11 +22,15 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Holds each call to its tenant's limits for as long as the call lasts: it takes a place among the
-/// calls or streams, counts unread responses, paces the messages of a client's stream, and ends a
-/// lasting call whose client loses the tenant. Stands directly behind [TenantAdmission].
+/// A gRPC interceptor that enforces a tenant's limits for the whole duration of each call. It does
+/// four things:
 ///
-/// Thread-safe. Calls begin on the event loops.
+/// - It counts the call against the tenant's limit on concurrent calls or streams.
+/// - It counts responses that the client has not read yet.
+/// - It throttles the messages of a client stream to the tenant's rate.
+/// - It ends a long-lived call when the client loses access to the tenant.
+///
+/// It runs directly after [TenantAdmission]. Thread-safe. Calls start on the event loops.
 public final class CallLimits implements ServerInterceptor {
     /// The unary methods that may wait without a time limit.
     private static final Set<String> WAITING =
@@ -42,7 +46,8 @@ public final class CallLimits implements ServerInterceptor {
     private final ResponseMemory memory;
     private final EndableStreams lasting = new EndableStreams();
 
-    /// Health checks belong to no tenant, and must not take a tenant's places.
+    /// The limit for health check streams, which belong to no tenant and must not use a tenant's
+    /// slots.
     private final Share healthStreams;
 
     /// Creates the interceptor. The caller has to call [#endDenied] periodically.
@@ -60,7 +65,7 @@ public final class CallLimits implements ServerInterceptor {
         this.healthStreams = new Pool(Limit.STREAMS, pools.capacity()).of(0);
     }
 
-    /// Ends the idle calls whose clients have lost their tenant.
+    /// Ends the idle calls whose clients have lost access to their tenant.
     public void endDenied() {
         lasting.endDenied();
     }
@@ -96,7 +101,8 @@ public final class CallLimits implements ServerInterceptor {
                 headers, (guarded, metadata) -> lasting.guard(guarded, metadata, service, denial));
     }
 
-    /// A stream outlasts manifests, and another quota comes with another meter.
+    /// Returns the tenant's current rate meter. The tenant's quota may change while a stream is
+    /// open, and a changed quota has a different meter.
     private TenantMeter meter(Tenant admitted) {
         return Objects.requireNonNullElse(tenants.get().ofKeyspace(admitted.keyspace()), admitted)
                 .meter();

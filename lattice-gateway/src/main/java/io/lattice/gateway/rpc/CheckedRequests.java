@@ -24,21 +24,25 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses request messages that are too large or can't be parsed with the code and text of grpc-go, which is what
-/// clients of etcd see. grpc-java's transport has other words for the first, and answers Unknown to the second.
+/// Wraps gRPC services so that they refuse oversized or malformed request messages with the status
+/// code and text of grpc-go, which etcd's clients expect. grpc-java uses a different text for
+/// oversized messages and returns `UNKNOWN` for malformed ones.
 ///
-/// Parsing takes memory in proportion to the limit: a message is decompressed only up to it, unknown
-/// fields are dropped, and elements are counted before they are built. A large request counts
-/// against the [RequestMemory] until its call ends.
+/// The memory used for parsing is proportional to the size limit. A message is decompressed only up
+/// to the limit, unknown fields are dropped, and elements are counted before they are built. A
+/// large request counts against the [RequestMemory] until its call ends.
 ///
-/// What is refused travels as a value from the marshaller, which can't end a call, to the listener, which can.
+/// A marshaller cannot end a call. It therefore returns a refusal as a message value, and the
+/// call's listener ends the call.
 public final class CheckedRequests {
-    /// The transport takes messages up to this many times the limit, since only what it took can be refused in these
-    /// words. It refuses larger ones itself, with the same code.
+    /// The transport accepts messages up to this multiple of the limit, because only an accepted
+    /// message can be refused with grpc-go's text. The transport refuses larger messages itself,
+    /// with the same code.
     private static final int TRANSPORT_FACTOR = 4;
 
-    /// Txns nest as deep as the limit on operations allows, two messages a level. By default protobuf's parser for Java stops at
-    /// 100 messages, which no client of etcd would expect.
+    /// Limit on message nesting. Transactions may nest as deeply as the limit on operations allows,
+    /// with two messages per level. The default limit of protobuf's Java parser is 100, which
+    /// etcd's clients do not expect.
     private static final int DEPTH_MAX = 600;
 
     /// One element is allowed for this many bytes of the limit. A put in a txn is two elements.
@@ -54,17 +58,19 @@ public final class CheckedRequests {
 
     private final int messageBytesMax;
 
-    /// @param messageBytesMax largest encoded request, bytes
+    /// Creates the check.
+    ///
+    /// @param messageBytesMax the maximum size of an encoded request, in bytes
     public CheckedRequests(int messageBytesMax) {
         this.messageBytesMax = messageBytesMax;
     }
 
-    /// The limit for the transport, bytes.
+    /// Returns the message size limit to configure on the transport, in bytes.
     public int transportBytesMax() {
         return (int) Math.min(Integer.MAX_VALUE, (long) TRANSPORT_FACTOR * messageBytesMax);
     }
 
-    /// `service` with its requests checked.
+    /// Returns a copy of `service` that checks its requests.
     public ServerServiceDefinition check(ServerServiceDefinition service) {
         return ServiceMethods.map(service, this::checked);
     }
@@ -93,7 +99,7 @@ public final class CheckedRequests {
                                         (ServerCall<Q, R>) (ServerCall<?, R>) call, headers)));
     }
 
-    /// Parses a request, or makes a [RefusedMessage] of it.
+    /// The marshaller that parses a request, or returns a [RefusedMessage] if it is refused.
     private static final class Requests<Q> implements MethodDescriptor.Marshaller<Object> {
         private final MethodDescriptor.Marshaller<Q> plain;
         private final Message prototype;
@@ -189,7 +195,7 @@ public final class CheckedRequests {
         }
     }
 
-    /// Ends the call at a refused request; the service sees it as cancelled.
+    /// Ends the call when a request is refused. The service sees the call as cancelled.
     private static final class Listener<Q> extends ServerCall.Listener<Object> {
         private final ServerCall<Object, ?> call;
         private final ServerCall.Listener<Q> service;
@@ -220,7 +226,8 @@ public final class CheckedRequests {
             }
         }
 
-        /// Claims memory for a large request. The service of a stream bounds what it keeps itself.
+        /// Claims memory for a large request. A streaming service bounds its retained requests
+        /// itself.
         private @Nullable Status claim(Message request) {
             long heapBytes = request.getSerializedSize();
             if (heapBytes > UNCOUNTED_BYTES_MAX && request instanceof TxnRequest txn) {

@@ -10,12 +10,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/// Refuses calls whose metadata `client-api-version` is no text, as etcd does, which counts its clients by it. Thread-safe.
+/// A gRPC interceptor that refuses calls whose `client-api-version` metadata is not valid UTF-8.
+/// This matches etcd, which counts its clients by that value. Thread-safe.
 public final class ClientApiVersion implements ServerInterceptor {
     private static final Status INVALID =
             Status.INVALID_ARGUMENT.withDescription("etcdserver: invalid client api version");
 
-    /// The bytes as they came: gRPC's own marshaller makes ASCII of them, whatever they are.
+    /// Reads the raw bytes of the value. gRPC's own marshaller would convert any bytes to ASCII.
     private static final Metadata.Key<byte[]> VERSION =
             InternalMetadata.keyOf("client-api-version", new AsTheyCame());
 

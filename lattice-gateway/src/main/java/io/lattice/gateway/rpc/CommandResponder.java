@@ -7,19 +7,20 @@ import io.lattice.statemachine.txn.Refusal;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// Answers a unary call with its command's outcome.
+/// Completes a unary call with the outcome of the Raft command that was proposed for it.
 ///
-/// @param <T> response message of the call and of its command
-/// @param applied takes the response if the command was applied
-/// @param unanswered makes the response if the command was applied without one, given the newest revision before
+/// @param <T> the response type of the call and of its command
+/// @param applied receives the response if the command was applied
+/// @param unanswered builds and sends the response if the command was applied without producing
+///     one; it receives the latest revision before the command
 public record CommandResponder<T>(Reply<T> reply, Consumer<T> applied, LongConsumer unanswered)
         implements Proposer.Completion {
-    /// Of a command whose response is small.
+    /// Creates a responder for a command whose response is small, and so is built during apply.
     public CommandResponder(Reply<T> reply, Consumer<T> applied) {
         this(reply, applied, _ -> reply.fail(ErrorMapper.status(Refusal.ANSWER_LOST)));
     }
 
-    /// Sends the response as it is.
+    /// Creates a responder that sends the command's response unchanged.
     public CommandResponder(Reply<T> reply) {
         this(reply, reply::ok);
     }

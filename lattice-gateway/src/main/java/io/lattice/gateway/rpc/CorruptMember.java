@@ -18,10 +18,12 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps a member from answering out of data that the alarm CORRUPT says is wrong on it. Clients go on with another endpoint.
-/// What only writes is let through: applying refuses it with etcd's error, on every member.
+/// A gRPC interceptor that keeps this member from serving a tenant's data while the tenant's
+/// CORRUPT alarm names this member. Calls fail with `UNAVAILABLE`, so that clients move to another
+/// endpoint. Calls that only write are let through, because every member refuses them with etcd's
+/// error when it applies them.
 ///
-/// Thread-safe; costs a look into a map per call.
+/// Thread-safe. The check costs one map lookup per call.
 public final class CorruptMember implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(CorruptMember.class);
 
@@ -45,20 +47,21 @@ public final class CorruptMember implements ServerInterceptor {
     private final Headers headers;
     private final EndableStreams streams = new EndableStreams();
 
-    /// Goes by the alarms of a group.
+    /// Creates an interceptor that checks the alarms of one Raft group.
     ///
-    /// @param headers know by which id the alarm would name this member
+    /// @param headers provides the member ID by which an alarm would name this member
     public CorruptMember(GroupHandle group, Headers headers) {
         this.group = group;
         this.headers = headers;
     }
 
-    /// Ends the streams of keyspaces whose data is corrupt here. Must be called periodically.
+    /// Ends the streams of each keyspace (a tenant's data) that is corrupt on this member. Must be
+    /// called periodically.
     public void poll() {
         streams.end(this::isCorrupt, CORRUPT);
     }
 
-    /// Whether the alarm stands for this member in a keyspace.
+    /// Returns whether a keyspace has an active CORRUPT alarm for this member.
     public boolean isCorrupt(int keyspace) {
         try {
             List<AlarmMember> alarms = group.store().alarms(keyspace);

@@ -13,15 +13,18 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Streams that may be ended from outside of their services. Thread-safe: calls are opened and told on event loops, answered by
-/// whatever thread their service answers on, and ended by a timer.
+/// Tracks open gRPC streams and long-lived calls so that code outside their services can end them,
+/// for example when the leader is lost or a client loses access.
+///
+/// Thread-safe. Calls start and receive their callbacks on event loops, services respond on any
+/// thread, and a timer thread ends the calls.
 public final class EndableStreams {
-    /// With the keyspaces that they belong to.
+    /// The open calls, each with its keyspace (the ID of its tenant's data).
     private final Map<EndableCall<?, ?>, Integer> open = new ConcurrentHashMap<>();
 
-    /// Starts a call, and remembers it if it is a stream.
+    /// Starts a call, and tracks it if it is a stream.
     ///
-    /// @param keyspace to find it by, see [#end]
+    /// @param keyspace the keyspace by which [#end] selects the stream
     <Q, A> ServerCall.Listener<Q> start(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next, int keyspace) {
         var type = call.getMethodDescriptor().getType();
@@ -31,10 +34,11 @@ public final class EndableStreams {
         return open(new EndableCall<>(call, open, () -> null), headers, next, keyspace);
     }
 
-    /// Starts a call that ends as soon as its client loses access. That is checked before each
+    /// Starts a call that ends as soon as its client loses access. Access is checked before each
     /// message in either direction, and by [#endDenied].
     ///
-    /// @param denial returns the status to end the call with, or null; must be quick and thread-safe
+    /// @param denial returns the status to end the call with, or null; must be quick and
+    ///     thread-safe
     public <Q, A> ServerCall.Listener<Q> guard(
             ServerCall<Q, A> call,
             Metadata headers,
@@ -58,7 +62,7 @@ public final class EndableStreams {
         open.keySet().forEach(EndableCall::endIfDenied);
     }
 
-    /// Ends the streams of some keyspaces.
+    /// Ends the streams of the keyspaces that match a predicate.
     void end(IntPredicate keyspaces, Status status) {
         open.forEach((stream, keyspace) -> {
             if (keyspaces.test(keyspace)) {
@@ -67,13 +71,14 @@ public final class EndableStreams {
         });
     }
 
-    /// A stream that may be ended from outside of its service, which is then told that it was cancelled. What the service still
-    /// answers until it knows is dropped.
+    /// A call that can be ended from outside its service. The service then sees the call as
+    /// cancelled. Responses that the service sends before it notices are dropped.
     private static final class EndableCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final Map<EndableCall<?, ?>, Integer> open;
         private final Supplier<@Nullable Status> denial;
 
-        /// Guarded by this: a gRPC call isn't thread-safe, and the timer isn't the thread of the service.
+        /// Guarded by this, because a gRPC call is not thread-safe and the timer runs on a
+        /// different thread than the service.
         private boolean closed;
 
         /// Written under this.
@@ -173,7 +178,8 @@ public final class EndableStreams {
             super.onCancel();
         }
 
-        /// The service didn't end the stream itself, so to it this is no completion.
+        /// Reports a cancellation instead of a completion if the service did not end the call
+        /// itself.
         @Override
         public void onComplete() {
             if (stream.ended()) {

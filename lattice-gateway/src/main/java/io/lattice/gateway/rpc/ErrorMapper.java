@@ -21,19 +21,20 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Turns everything that can go wrong into the status that a client of etcd expects: clients match codes and texts.
-/// Source of the texts: etcd's `api/v3rpc/rpctypes/error.go`.
+/// Maps every kind of failure to the gRPC status that an etcd client expects. Clients match on both
+/// the code and the text. The texts come from etcd's `api/v3rpc/rpctypes/error.go`.
 public final class ErrorMapper {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorMapper.class);
 
     private ErrorMapper() {}
 
-    /// A refusal by the state machine or by a static check.
+    /// Returns the status for a refusal by the state machine or by request validation.
     public static Status status(Refusal refusal) {
         return Status.fromCodeValue(refusal.grpcCode()).withDescription(refusal.text());
     }
 
-    /// A request that got no outcome. Unavailable is ambiguous to etcd's clients, as it must be for the first three.
+    /// Returns the status for a request that got no outcome. etcd's clients treat `UNAVAILABLE` as
+    /// "may or may not have been applied", which the first three cases below require.
     public static Status status(ProposalFailure failure) {
         return switch (failure) {
             case TIMED_OUT -> Status.UNAVAILABLE.withDescription("etcdserver: request timed out");
@@ -52,9 +53,11 @@ public final class ErrorMapper {
         };
     }
 
-    /// A refusal since the manifest is too old. Clients match on the words and on the details' reason.
+    /// Returns the error for a request that is refused because this node's manifest (the cluster
+    /// configuration from the control plane) is too old. Clients match on the text and on the
+    /// reason in the error details.
     ///
-    /// @param age since the control plane last confirmed it
+    /// @param age the time since the control plane last confirmed the manifest
     static StatusRuntimeException outdated(CacheState state, Duration age) {
         ErrorInfo info =
                 ErrorInfo.newBuilder()
@@ -77,12 +80,13 @@ public final class ErrorMapper {
                         .build());
     }
 
-    /// Anything thrown while a call was served. What nobody expected is logged with its trace.
+    /// Returns the status for an exception thrown while serving a call. An unexpected exception is
+    /// logged with its stack trace.
     public static Status status(Throwable t) {
         return switch (t) {
             case RefusalException e -> status(e.refusal());
             case ResponseTooLargeException e ->
-                    // etcd's clients don't ask the next node for this one.
+                    // etcd's clients do not retry this code on another node.
                     Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage());
             case StoreUnavailableException _, ReadStoppedException _ ->
                     Status.UNAVAILABLE

@@ -8,35 +8,39 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.function.LongSupplier;
 
-/// The headers of responses: who answers, in which term, and at which revision. Thread-safe.
+/// Builds etcd response headers, which carry the cluster ID, this node's member ID, the Raft term
+/// and the revision. Thread-safe.
 public final class Headers implements ResponseHeaders {
     private final long clusterId;
     private final LongSupplier term;
     private volatile long memberId;
 
-    /// @param clusterId the same on all nodes
+    /// Creates the header factory for this node.
+    ///
+    /// @param clusterId the cluster ID, which is the same on all nodes
     /// @param nodeId this node's name
-    /// @param term the newest that this node knows
+    /// @param term supplies the latest Raft term that this node knows
     public Headers(long clusterId, String nodeId, LongSupplier term) {
         this.clusterId = clusterId;
         this.memberId = id(nodeId);
         this.term = term;
     }
 
-    /// This node's member id.
+    /// Returns this node's member ID.
     public long memberId() {
         return memberId;
     }
 
-    /// Has this node answer under another member id: one that was added has the id that it was given.
+    /// Sets the member ID for later headers. A member that was added to the cluster uses the ID
+    /// that it was assigned.
     public void answerAs(long id) {
         memberId = id;
     }
 
-    /// A header at a revision.
+    /// Returns a header with the given revision.
     ///
-    /// @throws IllegalStateException if there is no such revision: a keyspace begins at 1, and clients go on from what they
-    ///     are told here, so that an error is better
+    /// @throws IllegalStateException if the revision is below 1, the first revision; clients resume
+    ///     from the revision in a header, so an error is better than an invalid value
     @Override
     public ResponseHeader at(long revision) {
         if (revision < 1) {
@@ -46,7 +50,7 @@ public final class Headers implements ResponseHeaders {
         return builder().setRevision(revision).build();
     }
 
-    /// A header for what has to do with no keyspace.
+    /// Returns a header without a revision, for responses that do not concern a tenant's data.
     public ResponseHeader withoutRevision() {
         return builder().build();
     }
@@ -58,7 +62,8 @@ public final class Headers implements ResponseHeaders {
                 .setRaftTerm(term.getAsLong());
     }
 
-    /// A name as the 64-bit id that etcd's protocol wants: the first bytes of its SHA-256, the same on every node.
+    /// Derives the 64-bit ID that etcd's protocol needs from a name. The ID is the first eight
+    /// bytes of the name's SHA-256, so it is the same on every node.
     public static long id(String name) {
         try {
             byte[] digest =

@@ -17,14 +17,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Proposes those writes of one tenant that may take long to apply, within the [WorkLimits].
+/// Queues and proposes one tenant's expensive writes (those that may take long to apply), within
+/// the [WorkLimits].
 ///
-/// A write waits until little of the tenant's work is in flight, so that a log entry never has much
-/// of it. Only then is the write estimated, against a state that is close to the one it will meet.
-/// A write above the limit is refused. A large one is paced: it steps aside until the tenant's rate
-/// covers it, and is estimated again.
+/// A write waits until little of the tenant's work is in flight, so that no log entry contains much
+/// of that work. Its cost is estimated only then, against a state close to the one in which it will
+/// be applied. A write above the limit is refused. A large write is rate-limited: it leaves the
+/// queue until the tenant's rate allows it, and is then estimated again.
 ///
-/// Thread-safe. Estimates run on the tenant's scan threads, one at a time.
+/// Thread-safe. Estimates run one at a time on the tenant's scan threads (the pool for long reads).
 final class HeavyWrites {
     /// A write that would have to wait longer for the tenant's rate is refused.
     private static final Duration PAUSE_MAX = Duration.ofSeconds(15);
@@ -46,8 +47,10 @@ final class HeavyWrites {
     /// Used by the one estimate that runs. Null until a write is paced.
     private @Nullable Bucket rate;
 
-    /// @param timeout how long a write may wait, apart from its pauses
-    /// @param lane the tenant's scan threads
+    /// Creates the queue for one tenant.
+    ///
+    /// @param timeout how long a write may wait, excluding its rate-limit pauses
+    /// @param lane runs tasks on the tenant's scan threads
     HeavyWrites(GroupHandle group, WorkLimits limits, Duration timeout, Executor lane) {
         this.group = group;
         this.limits = limits;
@@ -142,7 +145,7 @@ final class HeavyWrites {
         }
     }
 
-    /// A tenant that has rested may send one write of the largest size at once.
+    /// Returns the token bucket. An idle tenant may send one write of the maximum size immediately.
     private Bucket rate(long perSecond) {
         if (rate == null) {
             rate =
@@ -179,7 +182,7 @@ final class HeavyWrites {
                         perSecond));
     }
 
-    /// A write from its arrival to its outcome. Used by one thread at a time.
+    /// Tracks one write from its arrival to its outcome. Used by one thread at a time.
     private final class Write implements Proposer.Completion {
         private final WriteWork work;
         private final Reply<?> reply;

@@ -13,10 +13,11 @@ import io.lattice.statemachine.txn.Refusal;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/// Refuses what an etcd refuses while it is a learner: everything but Status, Snapshot and serializable ranges. Source: etcd's
-/// `server/etcdserver/api/v3rpc/interceptor.go`. Thread-safe.
+/// A gRPC interceptor that, while this node is a learner, refuses the calls that an etcd learner
+/// refuses: everything except `Status`, `Snapshot` and serializable `Range` requests. The rules
+/// come from etcd's `server/etcdserver/api/v3rpc/interceptor.go`. Thread-safe.
 ///
-/// @param learns whether this node is a learner
+/// @param learns reports whether this node is a learner
 public record LearnerCalls(BooleanSupplier learns) implements ServerInterceptor {
     private static final Set<String> SERVED =
             Set.of(
@@ -44,7 +45,7 @@ public record LearnerCalls(BooleanSupplier learns) implements ServerInterceptor 
         call.close(status, new Metadata());
     }
 
-    /// Lets serializable ranges through.
+    /// Lets serializable `Range` requests through and refuses linearizable ones.
     private static final class Ranges<Q> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;
         private boolean refused;

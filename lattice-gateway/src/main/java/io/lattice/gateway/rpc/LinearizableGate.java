@@ -9,15 +9,20 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// LIN-BOUND: what claims to be linearizable is served only while the manifest is fresh enough, the group has a leader, and that
-/// leader is confirmed. What doesn't claim it isn't asked of this gate.
+/// Decides when a linearizable request may be served (the LIN-BOUND rule). Three conditions must
+/// hold: this node's manifest is fresh enough, the Raft group has a leader, and a read index has
+/// confirmed that leader. The manifest is the cluster configuration that the node caches from the
+/// control plane. Serializable reads bypass this gate.
 ///
-/// Thread-safe. Without a control plane the manifest is always fresh, and asking costs nothing.
+/// Thread-safe. Without a control plane the manifest is always fresh, and checking it costs
+/// nothing.
 public final class LinearizableGate {
     private final ManifestSource manifests;
     private final ReadIndex readIndex;
     private final Duration timeout;
 
+    /// Creates the gate for one Raft group.
+    ///
     /// @param timeout how long a read may wait for consensus
     public LinearizableGate(ManifestSource manifests, ReadIndex readIndex, Duration timeout) {
         this.manifests = manifests;
@@ -25,8 +30,9 @@ public final class LinearizableGate {
         this.timeout = timeout;
     }
 
-    /// Runs one of the two, on any thread: `ready` once this node has applied everything that was acknowledged before. The
-    /// manifest has to be fresh enough when the read comes and when it is served.
+    /// Runs `ready` once this node has applied all writes acknowledged before this call, or else
+    /// calls `refused`. Either callback may run on any thread. The manifest must be fresh enough
+    /// both when the read arrives and when it is served.
     public void await(Runnable ready, Consumer<StatusRuntimeException> refused) {
         StatusRuntimeException refusal = linearizable();
         if (refusal != null) {
@@ -46,10 +52,10 @@ public final class LinearizableGate {
                 failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException()));
     }
 
-    /// As [#await], for a watch without a start revision.
+    /// Waits like [#await], for a watch without a start revision.
     ///
     /// @param arrivalNanos a time by which the client's request had arrived
-    /// @param ready is given a log index that covers everything acknowledged before that time
+    /// @param ready receives a log index that covers everything acknowledged before that time
     public void awaitMoment(
             long arrivalNanos, LongConsumer ready, Consumer<StatusRuntimeException> refused) {
         StatusRuntimeException refusal = linearizable();
@@ -71,7 +77,7 @@ public final class LinearizableGate {
                 failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException()));
     }
 
-    /// As [#await], whatever the age of the manifest.
+    /// Waits like [#await], but ignores the age of the manifest.
     public void awaitApplied(Runnable ready, Consumer<StatusRuntimeException> refused) {
         readIndex.await(
                 System.nanoTime() + timeout.toNanos(),
@@ -79,7 +85,7 @@ public final class LinearizableGate {
                 failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException()));
     }
 
-    /// As [#await], for what says who is in the cluster: that is served longer.
+    /// Waits like [#await], for membership requests. They tolerate an older manifest than reads do.
     public void awaitMembership(Runnable ready, Consumer<StatusRuntimeException> refused) {
         StatusRuntimeException refusal = administration();
         if (refusal != null) {
@@ -89,13 +95,15 @@ public final class LinearizableGate {
         awaitApplied(ready, refused);
     }
 
-    /// What a client is told that wants a linearizable read, a compare, or a watch from now on; null if it may have it.
+    /// Returns the error for a linearizable read, a compare, or a watch without a start revision if
+    /// the manifest is too old for them. Returns null if they are allowed.
     public @Nullable StatusRuntimeException linearizable() {
         CacheState state = manifests.state();
         return state.allowsLinearizable() ? null : ErrorMapper.outdated(state, manifests.age());
     }
 
-    /// What a client is told that wants a lease, or to administer the cluster; null if it may.
+    /// Returns the error for a lease grant or an administrative request if the manifest is too old
+    /// for them. Returns null if they are allowed.
     public @Nullable StatusRuntimeException administration() {
         CacheState state = manifests.state();
         return state.allowsAdministration() ? null : ErrorMapper.outdated(state, manifests.age());

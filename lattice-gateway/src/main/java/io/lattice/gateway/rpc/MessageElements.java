@@ -12,8 +12,10 @@ import java.io.IOException;
 final class MessageElements {
     private MessageElements() {}
 
-    /// @param depthMax how deep messages may nest
-    /// @throws IOException if the bytes are not a message
+    /// Returns the number of nested messages and list elements in an encoded message.
+    ///
+    /// @param depthMax the maximum nesting depth of messages
+    /// @throws IOException if the bytes are not a valid message
     static int count(byte[] encoded, Descriptor type, int depthMax) throws IOException {
         return count(CodedInputStream.newInstance(encoded), type, depthMax);
     }

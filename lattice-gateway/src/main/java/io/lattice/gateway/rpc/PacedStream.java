@@ -18,11 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A client's stream whose messages count against the tenant's rate. While the tenant is over it,
-/// the stream reads no further messages, so that flow control slows the client down. A refusal would
-/// end all watchers or leases of the stream.
+/// Wraps a client-streaming call and counts its messages against the tenant's rate limit. While the
+/// tenant is over the limit, the stream reads no further messages, so that flow control applies
+/// backpressure to the client. Refusing a message instead would end all watchers or keepalives on
+/// the stream.
 ///
-/// The service asks for messages from any thread; the listener runs on the event loop.
+/// The service may request messages from any thread. The call's listener runs on the event loop.
 final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final Supplier<TenantMeter> meter;
     private final Share leases;
@@ -34,9 +35,9 @@ final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private @Nullable Future<?> timer;
     private boolean over;
 
-    /// Must be called on the call's event loop.
+    /// Wraps a call. Must be called on the call's event loop.
     ///
-    /// @param leases the tenant's leases, which decide its rate of keepalives
+    /// @param leases the tenant's lease count, which determines its allowed rate of keepalives
     PacedStream(ServerCall<Q, A> call, Supplier<TenantMeter> meter, Share leases) {
         super(call);
         this.meter = meter;
@@ -68,7 +69,8 @@ final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
         }
     }
 
-    /// Does not check the rate again: many streams would wake for each token.
+    /// Requests the deferred messages. Does not check the rate again, because many streams would
+    /// then wake up for each token.
     private void resume() {
         int count;
         synchronized (this) {

@@ -10,19 +10,24 @@ import io.grpc.Status;
 import io.lattice.gateway.admission.Share;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 
-/// A call that holds one of its tenant's places until the transport is done with it, and whose
-/// latest response counts as unread until then. A response is dropped if the tenant's clients have
-/// left far too much unread, because a response that exists already cannot wait for memory.
+/// Wraps a gRPC call so that it holds a place (one of its tenant's slots for concurrent calls or
+/// streams) until the transport has finished with it. Until then, the call's latest response counts
+/// as unread against the tenant's response memory.
 ///
-/// The service sends from any thread, one at a time; the listener runs on the event loop.
+/// A response is dropped if the tenant's unread responses far exceed its share of that memory,
+/// because a response that already exists cannot wait for memory.
+///
+/// The service may send from any thread, but from only one at a time. The call's listener runs on
+/// the event loop.
 final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    /// The call's place covers a response of this size.
+    /// Responses up to this size are not counted, because the call's slot accounts for them.
     private static final int UNCOUNTED_BYTES_MAX = 1 << 10;
 
-    /// The service KV counts responses of this size itself, and cuts off their clients in time.
+    /// The KV service counts responses of at least this size itself, and cuts off clients that
+    /// stall.
     private static final int KV_COUNTED_BYTES_MIN = 64 << 10;
 
-    /// The multiple of its share of the response memory from which a tenant's responses are dropped.
+    /// A tenant's responses are dropped above this multiple of its share of the response memory.
     private static final double DROP_FACTOR = 2;
 
     private final Share places;
@@ -39,7 +44,7 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         this.memory = memory;
     }
 
-    /// Starts the call, or refuses it if the tenant has no place for it.
+    /// Starts the call, or refuses it if the tenant has no free slot.
     Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
         Status refusal = places.takeOrRefuse(1);
         if (refusal != null) {
@@ -90,7 +95,8 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         }
     }
 
-    /// Streams send a large message only after the client has read the previous one.
+    /// Sets the unread size. Only the latest message counts, because a stream sends a large message
+    /// only after the client has read the previous one.
     private void setUnread(int bytes) {
         int change;
         synchronized (this) {
@@ -133,7 +139,7 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
             super.onCancel();
         }
 
-        /// To the service, a call whose response was dropped is cancelled.
+        /// Reports a cancellation to the service if the call's response was dropped.
         @Override
         public void onComplete() {
             end();

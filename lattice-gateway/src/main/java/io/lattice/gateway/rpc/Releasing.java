@@ -5,8 +5,9 @@ import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 
-/// Releases what a command took of its tenant's share when the command is no longer in flight. If it
-/// was applied, the replicated state counts the amount from then on.
+/// A proposal completion that releases a reservation and then calls the next completion. A command
+/// reserves an amount of its tenant's share of a limit, such as one lease, while it is in flight.
+/// If the command was applied, the replicated state counts the amount from then on.
 public record Releasing(Share share, long amount, Proposer.Completion next)
         implements Proposer.Completion {
     @Override

@@ -7,10 +7,10 @@ import io.grpc.stub.StreamObserver;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The one answer of a unary call, given from any thread, perhaps after the client has gone. The caller may also be another
-/// service of this node.
+/// Sends the single response or error of a unary call. It may be used from any thread, even after
+/// the client has gone. The caller may be a remote client or another service of this node.
 ///
-/// @param <T> response message
+/// @param <T> the response type
 public final class Reply<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
@@ -20,8 +20,10 @@ public final class Reply<T> {
         this(observer, () -> LOG.trace("a client cancelled its call"));
     }
 
-    /// @param cancelled runs when the client has gone. Without such a handler, answering a cancelled call throws, on a
-    ///     thread that has others to answer
+    /// Creates a reply with a cancellation handler. Without a handler, responding to a cancelled
+    /// call would throw on a thread that has other calls to serve.
+    ///
+    /// @param cancelled runs when the client has gone
     public Reply(StreamObserver<T> observer, Runnable cancelled) {
         this.observer = observer;
         if (observer instanceof ServerCallStreamObserver<T> call) {
@@ -29,7 +31,7 @@ public final class Reply<T> {
         }
     }
 
-    /// Whether the client still waits.
+    /// Returns whether the client is still waiting for the response.
     public boolean isWanted() {
         return !(observer instanceof ServerCallStreamObserver<T> call) || !call.isCancelled();
     }
@@ -47,7 +49,7 @@ public final class Reply<T> {
         observer.onError(failure);
     }
 
-    /// Runs a part of the call whose exceptions are the call's.
+    /// Runs a part of the call, and fails the call if that part throws a runtime exception.
     public void guard(Runnable part) {
         try {
             part.run();

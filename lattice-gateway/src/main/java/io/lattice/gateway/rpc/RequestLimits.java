@@ -3,14 +3,17 @@ package io.lattice.gateway.rpc;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/// Bounds of a single request.
+/// The limits on the size, duration and cost of a single request. Cost is measured in work units,
+/// where one unit is one key scanned or one KiB read.
 ///
-/// @param requestBytes encoded size of the replicated request, bytes
-/// @param txnOps operations of a txn
+/// @param requestBytes the maximum encoded size of the replicated request, in bytes
+/// @param txnOps the maximum number of operations in a transaction
 /// @param timeout how long a request may wait for consensus
-/// @param txnWork the work that one write may take to apply; 0: by the tenants of the group
-/// @param txnWorkPerSecond the work that a tenant's expensive writes may take; 0: unlimited
-/// @param sharedGroup tells whether the group holds more than one tenant
+/// @param txnWork the maximum work to apply one write; 0 selects a default that depends on whether
+///     tenants share the Raft group
+/// @param txnWorkPerSecond the maximum work per second for a tenant's expensive writes; 0 means
+///     unlimited
+/// @param sharedGroup reports whether the group holds more than one tenant
 public record RequestLimits(
         int requestBytes,
         int txnOps,
@@ -18,10 +21,12 @@ public record RequestLimits(
         long txnWork,
         long txnWorkPerSecond,
         BooleanSupplier sharedGroup) {
-    /// What etcd's replicated form adds to a request: its own header with a request id, and the field around it.
+    /// The bytes that etcd adds when it replicates a request: a header with a request ID, and the
+    /// enclosing field.
     private static final int ENVELOPE_BYTES = 19;
 
-    /// Whether a request is larger than allowed in the form in which etcd would replicate it.
+    /// Returns whether a request exceeds the size limit in the form in which etcd would replicate
+    /// it.
     public boolean isTooLarge(int encodedBytes) {
         return encodedBytes + ENVELOPE_BYTES > requestBytes;
     }

@@ -9,23 +9,25 @@ import io.grpc.Status;
 import java.util.Iterator;
 import java.util.function.BooleanSupplier;
 
-/// Serves calls with the metadata `hasleader: true` (WithRequireLeader of etcd's Go client) only while this node knows of a
-/// leader. Without one a unary call is refused at once, and an open stream is ended after three election timeouts in a row, since
-/// it costs more to open again than to keep. The bounds are etcd's.
+/// A gRPC interceptor that serves calls with the metadata `hasleader: true` (`WithRequireLeader` in
+/// etcd's Go client) only while this node knows of a leader. Without a leader, a unary call is
+/// refused immediately. An open stream is ended only after three consecutive election timeouts,
+/// because reopening a stream costs more than keeping it. These thresholds are etcd's.
 ///
-/// A new stream is refused after one election timeout without a leader; etcd refuses it at once. It may be a watch that has just
-/// lost its node, the leader, and that etcd's client gives up for good when it is refused.
+/// Unlike etcd, which refuses to open a stream immediately, Lattice refuses only after one election
+/// timeout without a leader. The stream may be a watch that is reconnecting because its node, the
+/// leader, has just failed. etcd's client abandons such a watch permanently if it is refused.
 ///
-/// Thread-safe: calls are opened and told on event loops, answered by whatever thread their service answers on, and ended by the
-/// timer.
+/// Thread-safe. Calls start and receive their callbacks on event loops, services respond on any
+/// thread, and the timer thread ends the streams.
 public final class RequireLeader implements ServerInterceptor {
-    /// What a client is told.
+    /// The error that clients receive.
     static final Status NO_LEADER = Status.UNAVAILABLE.withDescription("etcdserver: no leader");
 
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// The second look without a leader comes an election timeout after the first.
+    /// The second poll that finds no leader comes one election timeout after the first.
     private static final int MISSES_BEFORE_REFUSAL = 2;
 
     private static final int MISSES_MAX = 3;
@@ -36,12 +38,15 @@ public final class RequireLeader implements ServerInterceptor {
     /// Only the timer's thread writes it.
     private volatile int misses;
 
-    /// @param hasLeader whether this node knows of a leader
+    /// Creates the interceptor.
+    ///
+    /// @param hasLeader reports whether this node knows of a leader
     public RequireLeader(BooleanSupplier hasLeader) {
         this.hasLeader = hasLeader;
     }
 
-    /// Ends the streams that require a leader if there has long been none. Must be called once per election timeout.
+    /// Ends the streams that require a leader if three consecutive polls have found none. Must be
+    /// called once per election timeout.
     public void poll() {
         int missesNow = hasLeader.getAsBoolean() ? 0 : misses + 1;
         misses = missesNow;

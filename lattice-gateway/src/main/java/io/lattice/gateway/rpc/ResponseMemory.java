@@ -13,12 +13,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// The memory of responses that clients have not read yet, over all connections of a node. Each
-/// tenant has an [Account] with its share. The maker of a large response claims memory first, and
-/// waits behind the tenant's earlier claims if there is none. The limits on calls and streams bound
-/// the claims that wait. Clients that read nothing are cut off, sooner if their memory is needed.
+/// Limits the memory held by responses that clients have not read yet, across all connections of a
+/// node. Each tenant has an [Account] with its share of the budget.
 ///
-/// Thread-safe. Holders are notified without a lock, on threads that have other things to do.
+/// Code that produces a large response claims memory first. If none is free, the claim waits behind
+/// the tenant's earlier claims. The limits on calls and streams bound the number of waiting claims.
+/// A client that stops reading is cut off after a timeout, which is shorter while its memory is
+/// needed.
+///
+/// Thread-safe. Holders of claims are notified without a lock held, on threads that have other work
+/// to do.
 public final class ResponseMemory {
     private final Pool pool;
     private final Duration patience;
@@ -31,24 +35,29 @@ public final class ResponseMemory {
     private final Set<Claim> held = new HashSet<>();
     private boolean granting;
 
-    /// The owner of a claim.
+    /// The owner of a memory claim, which receives callbacks about it.
     public interface Holder {
-        /// Called when the memory is there, perhaps before the claim is returned.
+        /// Reports that the memory has been granted. May be called before the claim is returned.
         default void granted() {}
 
-        /// Called when the client has read nothing for too long. The memory must be released soon.
+        /// Reports that the client has read nothing for too long. The holder must release the
+        /// memory soon.
         void overdue();
     }
 
-    /// @param patience how long a client may read nothing
-    /// @param patienceWhenShort the same while its memory is needed
+    /// Creates the budget with the given timeouts.
+    ///
+    /// @param patience how long a client may go without reading
+    /// @param patienceWhenShort the timeout that applies instead while the client's memory is
+    ///     needed
     public ResponseMemory(Pool pool, Duration patience, Duration patienceWhenShort) {
         this.pool = pool;
         this.patience = patience;
         this.patienceWhenShort = patienceWhenShort;
     }
 
-    /// Gives clients five minutes, and ten seconds while their memory is needed.
+    /// Creates the budget with a read timeout of five minutes, or ten seconds while the client's
+    /// memory is needed.
     public ResponseMemory(Pool pool) {
         this(pool, Duration.ofMinutes(5), Duration.ofSeconds(10));
     }
@@ -58,7 +67,7 @@ public final class ResponseMemory {
         return pool.bound().value();
     }
 
-    /// Returns the account of the tenant with this keyspace.
+    /// Returns the account of the tenant that owns this keyspace (the ID of a tenant's data).
     public Account of(int keyspace) {
         Account account = accounts.get(keyspace);
         return account != null
@@ -66,7 +75,7 @@ public final class ResponseMemory {
                 : accounts.computeIfAbsent(keyspace, _ -> new Account(pool.of(keyspace)));
     }
 
-    /// One tenant's part of the memory.
+    /// One tenant's share of the response memory, with its queue of waiting claims.
     public final class Account {
         private final Share share;
 
@@ -77,12 +86,14 @@ public final class ResponseMemory {
             this.share = share;
         }
 
-        /// Claims memory, and waits for it if need be. A claim of more than the share gets all of it.
+        /// Claims memory. The claim is queued if the memory is not free. A claim larger than the
+        /// tenant's share is reduced to the whole share.
         public Claim claim(long bytes, Holder holder) {
             return enqueue(new Claim(this, bytes, holder, false));
         }
 
-        /// As [#claim], but the client may take its time while the memory is not needed.
+        /// Claims memory like [#claim], but the client has no read timeout while the memory is not
+        /// needed.
         public Claim claimForStream(long bytes, Holder holder) {
             return enqueue(new Claim(this, bytes, holder, true));
         }
@@ -97,14 +108,14 @@ public final class ResponseMemory {
             return claim;
         }
 
-        /// Claims memory for what the client is sent next, ahead of the claims that wait. Returns
-        /// null if there is not enough.
+        /// Claims memory for the client's next response, ahead of the waiting claims. Returns null
+        /// if not enough is free.
         public @Nullable Claim tryClaim(long bytes, Holder holder) {
             return share.tryTake(bytes) ? hold(new Claim(this, bytes, holder, false)) : null;
         }
 
-        /// Counts a response that could not wait. The client may take its time while the memory is
-        /// not needed.
+        /// Counts a response that could not wait for memory. The client has no read timeout while
+        /// the memory is not needed.
         public Claim note(long bytes, Holder holder) {
             share.add(bytes);
             return hold(new Claim(this, bytes, holder, true));
@@ -124,8 +135,8 @@ public final class ResponseMemory {
             return share.used() > factor * share.max();
         }
 
-        /// Returns the refusal of a further response if the tenant [exceeds][#exceeds] its share, or
-        /// else null.
+        /// Returns the status that refuses a further response if the tenant [exceeds][#exceeds] its
+        /// share, or else null.
         @Nullable Status refusalBeyond(double factor, long bytes) {
             long used = share.used();
             return used > factor * share.max() ? share.refusalOf(used + bytes) : null;
@@ -137,7 +148,7 @@ public final class ResponseMemory {
         }
     }
 
-    /// A part of the memory, or a place in the queue for it.
+    /// A reservation of response memory, which is either granted or still queued.
     public final class Claim {
         private final Account account;
         private final Holder holder;
@@ -157,14 +168,14 @@ public final class ResponseMemory {
             this.lasting = lasting;
         }
 
-        /// Returns whether the memory is there.
+        /// Returns whether the memory has been granted and not yet released.
         public boolean isHeld() {
             synchronized (ResponseMemory.this) {
                 return held.contains(this);
             }
         }
 
-        /// Starts the time that the client has to read what it was sent.
+        /// Starts the timeout for the client to read what it was sent.
         public void awaitClient() {
             synchronized (ResponseMemory.this) {
                 awaits = true;
@@ -172,7 +183,7 @@ public final class ResponseMemory {
             }
         }
 
-        /// Stops the client's time while the node works.
+        /// Suspends the client's read timeout while the node produces more of the response.
         public void work() {
             synchronized (ResponseMemory.this) {
                 awaits = false;
@@ -189,7 +200,7 @@ public final class ResponseMemory {
             account.count(change);
         }
 
-        /// Gives the memory or the place back. Further calls do nothing.
+        /// Releases the memory, or removes the claim from the queue. Further calls do nothing.
         public void release() {
             synchronized (ResponseMemory.this) {
                 if (held.remove(this)) {
@@ -230,7 +241,8 @@ public final class ResponseMemory {
         grant();
     }
 
-    /// Runs on one thread at a time: a holder may release at once, which must not deepen the stack.
+    /// Grants the waiting claims that fit. Runs on one thread at a time and never recursively,
+    /// because a holder may release its claim from within the callback.
     private void grant() {
         synchronized (this) {
             if (granting) {
@@ -243,7 +255,7 @@ public final class ResponseMemory {
         }
     }
 
-    /// Serves the tenants in turn.
+    /// Returns the next claim to grant, serving the tenants round-robin.
     private synchronized @Nullable Claim takeNext() {
         Claim next = firstThatFits();
         if (next == null) {

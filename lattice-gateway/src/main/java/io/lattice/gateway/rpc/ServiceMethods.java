@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// Rebuilds services, which gRPC makes immutable.
+/// Creates modified copies of gRPC service definitions, which are immutable.
 public final class ServiceMethods {
     private ServiceMethods() {}
 
-    /// `service` with each method replaced by what `change` makes of it, under the same name.
+    /// Returns a copy of `service`, under the same name, in which `change` has been applied to each
+    /// method.
     public static ServerServiceDefinition map(
             ServerServiceDefinition service, UnaryOperator<ServerMethodDefinition<?, ?>> change) {
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();

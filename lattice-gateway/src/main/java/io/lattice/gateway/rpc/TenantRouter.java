@@ -12,16 +12,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Hands each call to the services of the group that holds its tenant. Every group has the same services; a call of a tenant
-/// whose group isn't here is refused, so that its client goes on with another endpoint. A stream stays where it began.
+/// Routes each gRPC call to the services of the Raft group that holds the call's tenant. Every
+/// group has the same set of services. If this node does not host the tenant's group, the call is
+/// refused, so that the client moves to another endpoint. A stream stays with the group on which it
+/// started.
 ///
-/// Thread-safe; costs a look into a map per call.
+/// Thread-safe. Routing costs a map lookup per call.
 public final class TenantRouter {
     private final Function<String, @Nullable Services> groups;
 
-    /// The services of one group, by the full names of their methods.
+    /// The gRPC methods of one Raft group's services, by full method name.
     public record Services(Map<String, ServerMethodDefinition<?, ?>> methods) {
-        /// All methods of several services.
+        /// Collects all methods of the given services.
         public static Services of(List<ServerServiceDefinition> services) {
             return new Services(
                     services.stream()
@@ -35,14 +37,17 @@ public final class TenantRouter {
         }
     }
 
-    /// @param groups the services of a group by its name; null if it isn't here
+    /// Creates the router.
+    ///
+    /// @param groups returns a group's services by group name, or null if this node does not host
+    ///     it
     public TenantRouter(Function<String, @Nullable Services> groups) {
         this.groups = groups;
     }
 
-    /// `service` as it is served for all groups.
+    /// Returns a service with the same methods as `service` that routes each call to its group.
     ///
-    /// @param service of any group: only its descriptors count
+    /// @param service the service of any group; only its descriptors are used
     public ServerServiceDefinition route(ServerServiceDefinition service) {
         return ServiceMethods.map(service, this::routed);
     }

@@ -2,9 +2,10 @@ package io.lattice.gateway.rpc;
 
 import io.lattice.statemachine.txn.TxnWork;
 
-/// Bounds on the work of writes, in the units of [TxnWork]. One thread applies the writes of all
-/// tenants of a group, so the bounds are tight where tenants share it. A tenant that is alone is
-/// only kept from stalling the group.
+/// Provides the limits on the cost of applying writes, in the units of [TxnWork] (one key scanned
+/// or one KiB read). A single thread applies the writes of all tenants of a Raft group, so the
+/// limits are tight when tenants share a group. For a tenant that has a group to itself, the limits
+/// only prevent it from stalling the group.
 final class WorkLimits {
     /// About 0.1 s of applying.
     private static final long SHARED_MAX = 250_000;

@@ -16,10 +16,13 @@ public final class WritePacer {
     private final FairExecutor scans;
     private final Map<Lane, HeavyWrites> lanes = new ConcurrentHashMap<>();
 
-    /// Changes of users have a lane of their own, so that a user's flood cannot prevent its deletion.
+    /// Identifies a queue of expensive writes. Changes to users and roles have their own queue, so
+    /// that a user who floods the server cannot prevent their own deletion.
     private record Lane(int keyspace, boolean auth) {}
 
-    /// @param scans runs the estimates
+    /// Creates the pacer for one Raft group.
+    ///
+    /// @param scans runs the cost estimates
     public WritePacer(GroupHandle group, RequestLimits limits, FairExecutor scans) {
         this.group = group;
         this.limits = limits;
