@@ -15,13 +15,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a stream is about to send: answers to requests, which come first, then events. Answers are bounded by the requests that
-/// the stream accepts, events by what it takes from its subscriber at once. Belongs to the stream's thread.
+/// Queues and sends the outgoing messages of one watch stream. Responses to the client's requests
+/// are sent first, and events after them. The queued responses are bounded by the number of
+/// requests that the stream accepts. The queued events are bounded by how many the stream fetches
+/// at a time from its subscriber, which is its source of events. Used only on the stream's event
+/// loop.
 final class Outbox {
-    /// Bytes after which a packed message is sent: one HTTP/2 frame.
+    /// The size at which a packed message (several responses in one write) is sent: one HTTP/2
+    /// frame.
     private static final int PACK_BYTES_MAX = 16 << 10;
 
-    /// gRPC's: with more on its way a call has no room.
+    /// gRPC's threshold: a call with more bytes in flight is not writable.
     private static final int READY_BYTES_MAX = 32 << 10;
 
     private final ServerCallStreamObserver<WatchFrame> call;
@@ -33,20 +37,24 @@ final class Outbox {
     private final ArrayDeque<WatchResponse> answers = new ArrayDeque<>();
     private final ArrayDeque<Addressed> batches = new ArrayDeque<>();
 
-    /// Made, and to be sent before all else.
+    /// Messages that are already encoded and must be sent before anything else.
     private final ArrayDeque<WatchFrame> fragments = new ArrayDeque<>();
 
     private int lastBytes;
 
-    /// Whether a response is begun of which parts are missing: nothing else may come in between.
+    /// Whether a multi-part response is incomplete. No other message may be sent between its parts.
     private boolean inside;
 
+    /// A batch of events together with the watch that receives it.
+    ///
     /// @param more whether the next batch belongs to the same response
     private record Addressed(Watch watch, EventBatch batch, boolean more) {}
 
-    /// @param subscriber where events come from
-    /// @param packs whether several messages may be sent as one
-    /// @param untaken memory for large ones
+    /// Creates an empty outbox.
+    ///
+    /// @param subscriber the source of events
+    /// @param packs whether several messages may be sent in one write
+    /// @param untaken the memory accounting for large messages
     Outbox(
             ServerCallStreamObserver<WatchFrame> call,
             WatchContext context,
@@ -69,19 +77,19 @@ final class Outbox {
         batches.add(new Addressed(watch, batch, false));
     }
 
-    /// Adds a part of a response.
+    /// Adds one part of a multi-part response.
     ///
-    /// @param more whether further parts follow; answers wait until then
+    /// @param more whether further parts follow; responses to requests wait until the last part
     void addPart(Watch watch, EventBatch batch, boolean more) {
         batches.add(new Addressed(watch, batch, more));
     }
 
-    /// The rest of a response won't come.
+    /// Records that no further parts of the current response will follow.
     void endParts() {
         inside = false;
     }
 
-    /// Whether nothing can be sent.
+    /// Returns whether nothing can be sent at the moment.
     boolean isIdle() {
         return (inside || answers.isEmpty()) && batches.isEmpty() && fragments.isEmpty();
     }
@@ -94,10 +102,11 @@ final class Outbox {
         return answers.isEmpty() && batches.isEmpty() && fragments.isEmpty();
     }
 
-    /// Sends what fits one write, for which the transport has room. Returns false if a large message has to wait for memory; the stream
-    /// hears when that is there.
+    /// Sends as much as fits one write. The transport must be writable. Returns false if a large
+    /// message has to wait for memory; the stream is resumed when the memory is granted.
     ///
-    /// @throws io.lattice.statemachine.apply.StoreUnavailableException if a previous record can't be read now; nothing is lost
+    /// @throws io.lattice.statemachine.apply.StoreUnavailableException if a previous key-value
+    ///     cannot be read at the moment; no event is lost
     boolean send() {
         List<WatchFrame> frames = new ArrayList<>();
         int bytes = 0;
@@ -128,15 +137,15 @@ final class Outbox {
         }
     }
 
-    /// What the client can have been sent and not taken.
+    /// Returns an upper bound on the bytes that were sent but that the client has not read.
     int untakenBytesMax() {
         return READY_BYTES_MAX + lastBytes;
     }
 
-    /// Takes the next message; null if it is for nobody any more.
+    /// Removes and returns the next message, or null if the next batch yields none.
     private @Nullable WatchFrame next() {
         if (!fragments.isEmpty()) {
-            // Between two fragments of a response nothing may come.
+            // No other message may come between two fragments of a response.
             return fragments.remove();
         }
         if (!answers.isEmpty() && !inside) {
@@ -163,8 +172,9 @@ final class Outbox {
         return frame;
     }
 
-    /// How many of the events the next response may have: those that were just applied may have deleted very much. 0 if the watcher is
-    /// gone, or if it has to be told of the first revision in parts.
+    /// Returns how many of the events fit the next response; recently applied events may have
+    /// deleted a large amount of data. Returns 0 if the watcher is closed, or if the first revision
+    /// must be sent in parts.
     private int sendable(EventBatch batch) {
         Watcher watcher = batch.watcher();
         List<WatchEvent> events = batch.events();
@@ -183,7 +193,7 @@ final class Outbox {
         EventBatch batch = next.batch;
         long previousAbove = Long.MAX_VALUE;
         if (next.watch.watcher().wantsPrevious()) {
-            // As in etcd, even if another watcher's event still has it.
+            // As in etcd, omit a compacted previous key-value even if a shared event still has it.
             previousAbove = subscriber.compactRevision();
         }
         next.watch.hadEvents();
@@ -209,8 +219,8 @@ final class Outbox {
         return WatchFrame.of(heads.of(batch.revision(), id), batch.events(), previousAbove);
     }
 
-    /// Splits as etcd does: a response below the limit stays whole; else each part has as many events as keep it below, but
-    /// at least one.
+    /// Splits a response into fragments as etcd does. A response below the limit stays whole.
+    /// Otherwise each fragment has as many events as keep it below the limit, but at least one.
     private void fragment(WatchResponse head, List<WatchEvent> events, long previousAbove) {
         int limit = context.limits().responseBytes();
         long total = head.getSerializedSize();
@@ -243,7 +253,9 @@ final class Outbox {
         fragments.clear();
     }
 
-    /// Encoded responses up to their events. Those of one write to watchers of the same events differ in the id only.
+    /// Encodes the fields of a watch response that precede its events, and caches the encoded
+    /// header. Within one write, the responses to watchers of the same events differ only in the
+    /// watch ID.
     private static final class Heads {
         private static final byte HEADER_TAG = (byte) (WatchResponse.HEADER_FIELD_NUMBER << 3 | 2);
         private static final byte ID_TAG = (byte) (WatchResponse.WATCH_ID_FIELD_NUMBER << 3);
@@ -256,7 +268,7 @@ final class Outbox {
             this.context = context;
         }
 
-        /// The term of the next one may be another.
+        /// Clears the cached header, because the Raft term may have changed.
         void forget() {
             revision = -1;
         }

@@ -5,8 +5,9 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.watch.LongRevision;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a revision that has too much for one response, part by part, each when the one before is sent. Belongs to the stream's
-/// thread; reading runs elsewhere.
+/// Reads, for a watch stream, a revision whose events are too large for one response. It reads the
+/// revision in parts, each after the previous part has been sent. Used only on the stream's event
+/// loop; the reads themselves run on the history executor.
 final class PartReader {
     private final WatchContext context;
     private final StreamThread thread;
@@ -14,15 +15,15 @@ final class PartReader {
     private @Nullable LongRevision revision;
     private boolean reading;
 
-    /// Hears what was read, on the stream's thread.
+    /// Receives the results of the reads, on the stream's event loop.
     interface Listener {
-        /// A part, or null after the last one.
+        /// Receives the next part, or null after the last part.
         void read(LongRevision revision, LongRevision.@Nullable Part part);
 
-        /// The store is being replaced.
+        /// Reports that the read failed because the store is being replaced.
         void unavailable();
 
-        /// Reading failed.
+        /// Reports that the read failed unexpectedly.
         void failed(RuntimeException e);
     }
 
@@ -32,12 +33,13 @@ final class PartReader {
         this.listener = listener;
     }
 
-    /// Takes a revision, if there is one.
+    /// Sets the revision to read in parts, or null if there is none.
     void begin(@Nullable LongRevision next) {
         revision = next;
     }
 
-    /// Whether there may be further parts. Until then nothing else should be taken for the stream.
+    /// Returns whether more parts may follow. While they may, the stream should fetch no other
+    /// events.
     boolean isBusy() {
         return revision != null;
     }
@@ -46,7 +48,7 @@ final class PartReader {
         return reading;
     }
 
-    /// Has the next part read, unless one is being read.
+    /// Starts reading the next part, unless a read is already in flight.
     void readNext() {
         LongRevision current = revision;
         if (current == null || reading) {

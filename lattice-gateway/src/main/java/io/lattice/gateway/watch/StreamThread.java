@@ -10,23 +10,27 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The one thread that a stream belongs to: the event loop of its connection, so that what is sent needs no further hand-over
-/// and everything sent in one turn is flushed at once.
+/// Runs tasks on the single thread that owns a watch stream, which is the event loop of the
+/// stream's connection. Sending from that thread needs no handoff to another thread, and everything
+/// sent in one iteration of the loop is flushed together.
 final class StreamThread {
     private static final Logger LOG = LoggerFactory.getLogger(StreamThread.class);
 
     private final ScheduledExecutorService executor;
     private final BooleanSupplier inside;
 
-    /// @param executor has a single thread
-    /// @param inside whether the caller is on it
+    /// Wraps an executor.
+    ///
+    /// @param executor a single-threaded executor
+    /// @param inside reports whether the caller is on the executor's thread
     StreamThread(ScheduledExecutorService executor, BooleanSupplier inside) {
         this.executor = executor;
         this.inside = inside;
     }
 
-    /// The event loop that the caller runs on, as gRPC's callbacks do when the server has a direct executor. gRPC doesn't say
-    /// which one that is, but netty knows for each of its threads.
+    /// Returns the event loop on which the caller runs. gRPC's callbacks run on an event loop when
+    /// the server has a direct executor. gRPC does not expose that loop, but Netty tracks it for
+    /// each of its threads.
     static StreamThread current() {
         EventExecutor loop = ThreadExecutorMap.currentExecutor();
         if (loop == null) {
@@ -35,7 +39,8 @@ final class StreamThread {
         return new StreamThread(loop, loop::inEventLoop);
     }
 
-    /// Runs at once if the caller is on the thread, else later. Never throws on behalf of a connection that is gone.
+    /// Runs a task immediately if the caller is on the stream's thread, and otherwise queues it.
+    /// Never throws because the connection is gone.
     void run(Runnable part) {
         if (inside.getAsBoolean()) {
             part.run();
@@ -44,7 +49,7 @@ final class StreamThread {
         }
     }
 
-    /// Runs after what is under way.
+    /// Queues a task to run after the current one.
     void later(Runnable part) {
         try {
             executor.execute(part);
@@ -54,7 +59,7 @@ final class StreamThread {
         }
     }
 
-    /// Runs after a while.
+    /// Schedules a task to run after a delay.
     Future<?> schedule(Runnable part, long nanos) {
         return executor.schedule(part, nanos, TimeUnit.NANOSECONDS);
     }

@@ -6,10 +6,10 @@ import io.lattice.statemachine.watch.WatchEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a stream has loaded or sent and its client has not read, as [ResponseMemory] counts it. Large
-/// events wait for their memory before they are loaded, since a tenant may have any number of
-/// streams with different ones. Small messages are counted after they are sent. Belongs to the
-/// stream's thread.
+/// Counts the events that one watch stream has loaded or sent, and that its client has not read
+/// yet, against the tenant's [ResponseMemory]. Large events wait for memory before they are loaded,
+/// because a tenant may have any number of streams that each load different events. Small messages
+/// are counted after they are sent. Used only on the stream's event loop.
 final class UnreadEventMemory {
     private static final int LARGE_BYTES = 64 << 10;
 
@@ -19,13 +19,15 @@ final class UnreadEventMemory {
     private final ResponseMemory.Account memory;
     private final ResponseMemory.Holder holder;
 
-    /// For the events that are loaded or sent next.
+    /// The claim for the events that are loaded or sent next.
     private ResponseMemory.@Nullable Claim next;
 
     private ResponseMemory.@Nullable Claim untaken;
 
-    /// @param resume continues the stream when there is memory for what comes next
-    /// @param drop ends the stream: its client reads nothing, and the memory is needed
+    /// Creates the accounting for one stream.
+    ///
+    /// @param resume continues the stream when memory for the next events is granted
+    /// @param drop ends the stream when its client reads nothing and the memory is needed
     UnreadEventMemory(
             ResponseMemory.Account memory, StreamThread thread, Runnable resume, Runnable drop) {
         this.memory = memory;
@@ -82,11 +84,11 @@ final class UnreadEventMemory {
         }
     }
 
-    /// Notes that everything was sent, or that the stream cannot send more now.
+    /// Updates the claims after the stream has sent everything, or as much as it can.
     ///
-    /// @param writable whether the client can take more
-    /// @param loaded whether events are loaded, or are being loaded
-    /// @param bytesMax what the client can have been sent and not read
+    /// @param writable whether the call is writable
+    /// @param loaded whether events are loaded or are being loaded
+    /// @param bytesMax an upper bound on the bytes that were sent but not yet read
     void update(boolean writable, boolean loaded, int bytesMax) {
         if (next != null && !loaded && next.isHeld()) {
             releaseNext();
@@ -98,7 +100,7 @@ final class UnreadEventMemory {
         }
     }
 
-    /// Returns whether the client can take nothing more.
+    /// Returns whether memory is held for data that the client has not read.
     boolean isHeld() {
         return untaken != null;
     }

@@ -2,7 +2,8 @@ package io.lattice.gateway.watch;
 
 import io.lattice.statemachine.watch.Watcher;
 
-/// A watcher as its stream knows it. Belongs to the stream's thread.
+/// The state that a watch stream keeps for one watcher: its fragment and progress options, and how
+/// much it counts against the tenant's watcher limit. Used only on the stream's event loop.
 final class Watch {
     private final Watcher watcher;
     private final boolean fragments;
@@ -10,9 +11,11 @@ final class Watch {
     private final int places;
     private boolean due = true;
 
-    /// @param fragments whether responses may be split
-    /// @param notifies whether the client wants to hear of it when nothing happens
-    /// @param places how many of the tenant's watchers it counts as
+    /// Creates the state for a watcher.
+    ///
+    /// @param fragments whether responses may be split into fragments
+    /// @param notifies whether the client wants periodic progress notifications
+    /// @param places how many watchers this one counts as against the tenant's limit
     Watch(Watcher watcher, boolean fragments, boolean notifies, int places) {
         this.places = places;
         this.watcher = watcher;
@@ -32,12 +35,13 @@ final class Watch {
         return fragments;
     }
 
-    /// The next notification is left out.
+    /// Records that events were sent, so that the next progress notification is skipped.
     void hadEvents() {
         due = false;
     }
 
-    /// Asked once an interval: whether a notification is due.
+    /// Returns whether a progress notification is due, and starts the next interval. Must be called
+    /// once per interval.
     boolean takeDue() {
         boolean was = due;
         due = true;

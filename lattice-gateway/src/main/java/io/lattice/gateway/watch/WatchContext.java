@@ -13,17 +13,18 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
-/// What a stream needs of its node.
+/// The dependencies and limits that a watch stream needs from its node.
 ///
-/// @param hub where changes come from
-/// @param keyspace whose changes
-/// @param views the newest view of the store, to be closed; throws if there is none at the moment
-/// @param header the header of a response by its revision
-/// @param fence tells when everything acknowledged so far is applied here
-/// @param history runs what reads from the disk
-/// @param memory for what clients don't take
-/// @param watchers the tenant's watchers on this node
-/// @param limits bounds and times
+/// @param hub the source of applied changes
+/// @param keyspace identifies the tenant's data that the stream watches
+/// @param views opens the latest view (a consistent snapshot) of the store, which the caller must
+///     close; throws if the store is currently unavailable
+/// @param header builds the response header for a revision
+/// @param fence waits until this node has applied all writes acknowledged so far
+/// @param history runs the tasks that read past events from disk
+/// @param memory the tenant's budget for responses that clients have not read
+/// @param watchers the tenant's allowance of watchers on this node
+/// @param limits the limits and timeouts of streams
 public record WatchContext(
         WatchHub hub,
         int keyspace,
@@ -34,23 +35,29 @@ public record WatchContext(
         ResponseMemory.Account memory,
         Share watchers,
         Limits limits) {
-    /// Waits until everything that was acknowledged before the call is applied here. Runs one of the two, on any thread.
+    /// A read barrier that waits until this node has applied all writes acknowledged before the
+    /// call. It then runs one of two callbacks, for success or failure, on any thread.
     @FunctionalInterface
     public interface Fence {
-        /// Begins to wait.
+        /// Starts waiting.
         ///
-        /// @param now whether the watch begins with this call, rather than at a revision
-        /// @param ready is then given the index of the log up to which that was acknowledged before
+        /// @param now whether the watch starts at the time of this call rather than at a given
+        ///     revision
+        /// @param ready called on success; if `now` is true, it receives the log index that covers
+        ///     all previously acknowledged writes
         void await(boolean now, LongConsumer ready, Consumer<StatusRuntimeException> failed);
     }
 
-    /// Bounds and times of streams.
+    /// The limits and timeouts of watch streams.
     ///
-    /// @param responseBytes a response for a watcher with `fragment` is split when it reaches this
-    /// @param watchersPerStream further ones are refused
-    /// @param progressInterval a watcher with `progress_notify` gets a notification after about this time without an event;
-    ///     up to a tenth longer, so that streams opened together don't send together
-    /// @param idleTimeout a stream without a watcher ends after this time; asked whenever a stream is looked at
+    /// @param responseBytes the size at which a response is split for a watcher that set `fragment`
+    /// @param watchersPerStream the maximum number of watchers on a stream; further ones are
+    ///     refused
+    /// @param progressInterval the time without events after which a watcher that set
+    ///     `progress_notify` gets a notification; up to 10% of jitter is added, so that streams
+    ///     opened together do not send together
+    /// @param idleTimeout supplies the time after which a stream without watchers is ended; called
+    ///     at each idle check
     public record Limits(
             int responseBytes,
             int watchersPerStream,

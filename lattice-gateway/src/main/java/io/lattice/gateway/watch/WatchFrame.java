@@ -15,8 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// An encoded WatchResponse whose events are not its own: streams share them; or several of them as a packed message.
-/// Immutable.
+/// An encoded `WatchResponse` that references the encoded bytes of its events instead of copying
+/// them, so that all streams can share those bytes. A frame can also be a packed message, which
+/// combines several responses into one transport write. Immutable.
 public final class WatchFrame {
     /// Field 11 of WatchResponse, length-delimited.
     private static final byte EVENTS_TAG = (byte) ((WatchResponse.EVENTS_FIELD_NUMBER << 3) | 2);
@@ -37,21 +38,22 @@ public final class WatchFrame {
         this.packed = packed;
     }
 
-    /// A response without events, or with ones of its own.
+    /// Encodes a response that has no events, or whose events are not shared.
     public static WatchFrame of(WatchResponse response) {
         byte[] encoded = response.toByteArray();
         return new WatchFrame(List.of(encoded), encoded.length);
     }
 
-    /// A response with shared events.
+    /// Creates a frame from shared events.
     ///
-    /// @param head everything but the events
-    /// @param previousAbove the records before the events of higher revisions are sent, too; they have been read
+    /// @param head the response without its events
+    /// @param previousAbove events above this revision include their previous key-value, which must
+    ///     already have been read
     static WatchFrame of(WatchResponse head, List<WatchEvent> events, long previousAbove) {
         return of(head.toByteArray(), events, previousAbove);
     }
 
-    /// The same with a head that is encoded.
+    /// Creates a frame from shared events and a head that is already encoded.
     static WatchFrame of(byte[] head, List<WatchEvent> events, long previousAbove) {
         List<byte[]> pieces = new ArrayList<>(1 + 3 * events.size());
         pieces.add(head);
@@ -70,9 +72,9 @@ public final class WatchFrame {
         return new WatchFrame(pieces, length);
     }
 
-    /// Sends frames, several as a packed message.
+    /// Sends the frames, as one packed message if there are several.
     ///
-    /// @param frames at least one
+    /// @param frames at least one frame
     public static void send(List<WatchFrame> frames, Consumer<WatchFrame> call) {
         WatchFrame first = frames.getFirst();
         if (frames.size() == 1) {
@@ -91,7 +93,7 @@ public final class WatchFrame {
         PackedMessages.send(first.length, frames.size() - 1, further, () -> call.accept(pack));
     }
 
-    /// Of an uncompressed message.
+    /// Returns the gRPC frame header for an uncompressed message.
     private static byte[] frameHeader(int length) {
         return new byte[] {
             0, (byte) (length >>> 24), (byte) (length >>> 16), (byte) (length >>> 8), (byte) length
@@ -105,7 +107,7 @@ public final class WatchFrame {
         return prefix;
     }
 
-    /// Writes a number as protobuf does, and returns where it ends.
+    /// Writes a protobuf varint and returns the offset after it.
     static int putVarint(byte[] target, int from, long value) {
         int at = from;
         long rest = value;
@@ -117,7 +119,7 @@ public final class WatchFrame {
         return at;
     }
 
-    /// Bytes that an event takes in a response.
+    /// Returns the number of bytes that an event occupies in a response.
     static int sizeOf(WatchEvent event, long previousAbove) {
         int bytes =
                 event.encoded().length
@@ -125,12 +127,13 @@ public final class WatchFrame {
         return 1 + CodedOutputStream.computeUInt32SizeNoTag(bytes) + bytes;
     }
 
-    /// Encoded size, bytes; of a packed message that of its first part.
+    /// Returns the encoded size in bytes. For a packed message, this is the size of its first
+    /// response.
     int length() {
         return length;
     }
 
-    /// Reads and writes frames; a frame read is one piece.
+    /// The gRPC marshaller for watch frames. A parsed frame holds its bytes in a single array.
     public static final class FrameMarshaller implements Marshaller<WatchFrame> {
         @Override
         public InputStream stream(WatchFrame frame) {
@@ -148,8 +151,8 @@ public final class WatchFrame {
         }
     }
 
-    /// gRPC copies the pieces straight into its buffer; reading byte by byte is for transports that can't. They get no packed
-    /// messages.
+    /// Exposes the bytes of a frame to gRPC, which drains them directly into its buffer. The `read`
+    /// methods are for transports that cannot drain. Such transports never get packed messages.
     private static final class FrameStream extends InputStream implements KnownLength, Drainable {
         private final List<byte[]> pieces;
         private int left;
@@ -202,7 +205,7 @@ public final class WatchFrame {
             return count;
         }
 
-        /// Moves to the piece that the next byte is in; false at the end.
+        /// Moves to the piece that holds the next byte. Returns false at the end of the frame.
         private boolean advance() {
             if (packed) {
                 throw new IllegalStateException("a packed message can only be drained");

@@ -23,20 +23,25 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What a client asked for on a stream, served in order. A new watch waits until this node is known to have applied everything
-/// acknowledged before it was asked for: otherwise it could show such a change as a new one, or what is compacted. What comes after
-/// it waits behind it. When too much waits, no further request is read. Belongs to the stream's thread.
+/// Serves the create, cancel and progress requests of one watch stream, in order. A create request
+/// waits until this node has applied all writes acknowledged before the request arrived. Otherwise
+/// the watch could report such a write as a later event, or report compacted history. Subsequent
+/// requests queue behind it. When too many requests or responses are queued, the stream stops
+/// reading requests. Used only on the stream's event loop.
 ///
-/// A client may write without waiting for its watch. So one without a start revision begins where the log stood when it was
-/// asked for, not where this node stands after the wait: the hub has kept what came in between.
+/// A client may write without waiting for its watch to be created. A watch without a start revision
+/// therefore starts at the log position at which it was requested, not at this node's position
+/// after the wait. The watch hub, which distributes applied changes to the streams, retains the
+/// events in between.
 final class WatchRequests {
-    /// Requests that may wait for the fence.
+    /// Limit on the requests that wait for the fence (the read barrier).
     private static final int WAITING_MAX = 1_024;
 
-    /// Answers that may wait for the client.
+    /// Limit on the responses that wait to be sent to the client.
     private static final int ANSWERS_MAX = 128;
 
-    /// A watcher keeps its keys, so it counts once more for so many bytes of its request.
+    /// A watcher retains its keys, so it takes one more slot of the tenant's watcher limit for each
+    /// this many bytes of its request.
     private static final int BYTES_PER_PLACE = 128;
 
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
@@ -57,7 +62,7 @@ final class WatchRequests {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private final Map<Long, Watch> watches = new HashMap<>();
 
-    /// Watches that compaction has ended and the client hasn't cancelled.
+    /// The number of watches that compaction has ended and that the client has not cancelled.
     private int overtaken;
 
     private boolean paused;
@@ -68,13 +73,14 @@ final class WatchRequests {
         private final WatchRequest request;
         private boolean ready;
 
-        /// What a new watch holds of the tenant's watchers until it is served.
+        /// The watcher slots that a create request holds until it is served.
         private int places;
 
-        /// Why a new watch got no place.
+        /// The reason why a create request got no slot.
         private @Nullable Status refusal;
 
-        /// Of a new watch that is ready: its first change comes after this entry of the log, unless it has a start revision.
+        /// For a create request that is ready, the log index after which its events start. Ignored
+        /// if the request has a start revision.
         private long begin;
 
         Waiting(WatchRequest request) {
@@ -110,7 +116,7 @@ final class WatchRequests {
         overtaken++;
     }
 
-    /// Whether the client still has to cancel a watch that compaction has ended.
+    /// Returns whether the client still has to cancel a watch that compaction has ended.
     boolean hasOvertaken() {
         return overtaken > 0;
     }
@@ -128,7 +134,8 @@ final class WatchRequests {
         resume();
     }
 
-    /// Keeps only as much of a request as its places account for: unknown fields may be large.
+    /// Admits a request. Keeps only as much of it as its slots account for, because unknown fields
+    /// may be large.
     private Waiting admit(WatchRequest request) {
         if (!request.hasCreateRequest()) {
             WatchRequest.Builder known = WatchRequest.newBuilder();
@@ -151,7 +158,7 @@ final class WatchRequests {
         return refused;
     }
 
-    /// Reads on if there is room again.
+    /// Resumes reading requests if the queues are below their limits.
     void resume() {
         if (paused && !closed && waiting.size() < WAITING_MAX && outbox.answers() < ANSWERS_MAX) {
             paused = false;
@@ -202,7 +209,7 @@ final class WatchRequests {
         }
     }
 
-    /// Creates a watcher, which takes over the request's places. The order of the checks is etcd's.
+    /// Creates a watcher, which takes over the request's slots. The checks run in etcd's order.
     private void create(WatchCreateRequest request, Waiting served) {
         if (request.getStartRevision() < 0) {
             refuse(COMPACTED);
@@ -259,7 +266,7 @@ final class WatchRequests {
                         .build());
     }
 
-    /// An error as Go prints it: clients look for what they know in it.
+    /// Formats an error as Go prints it, because clients search that text for known errors.
     private static String goText(Refusal refusal) {
         String code = ErrorMapper.status(refusal).getCode().name();
         String name =
@@ -287,7 +294,7 @@ final class WatchRequests {
                         .build());
     }
 
-    /// One that compaction has ended is still there to be cancelled, as in etcd.
+    /// Cancels a watch. As in etcd, a watch that compaction has ended can still be cancelled.
     private void cancel(WatchCancelRequest request) {
         Watch watch = watches.remove(request.getWatchId());
         if (watch == null) {

@@ -32,8 +32,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
-/// etcdserverpb.Watch. Responses are frames put together from events that all streams share, so the service is bound by hand
-/// rather than by the generated base class.
+/// Implements etcd's Watch gRPC service (`etcdserverpb.Watch`). Responses are assembled from
+/// encoded events that all streams share. This needs a custom marshaller, so the service is bound
+/// manually instead of through the generated base class.
 public final class WatchService implements BindableService {
     private final GroupHandle group;
     private final IntFunction<WatchContext> newContext;
@@ -41,10 +42,12 @@ public final class WatchService implements BindableService {
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
 
-    /// @param gate watches from now on have to pass it
-    /// @param watchLimits bounds of the streams of a keyspace
-    /// @param history reads the history for watchers that are behind
-    /// @param memory for what clients don't take
+    /// Creates the service for one Raft group.
+    ///
+    /// @param gate the check that watches without a start revision must pass
+    /// @param watchLimits returns the stream limits for a keyspace (a tenant's data)
+    /// @param history runs the reads of past events for unsynced watchers
+    /// @param memory the budget for responses that clients have not read
     public WatchService(
             GroupHandle group,
             Headers headers,
@@ -68,7 +71,8 @@ public final class WatchService implements BindableService {
                                 watchLimits.apply(keyspace));
     }
 
-    /// A watch from a revision on goes on however old the manifest is.
+    /// Returns the read barrier for watch creation. A watch with a start revision is served
+    /// regardless of the age of the manifest (the configuration cached from the control plane).
     private static WatchContext.Fence fence(LinearizableGate gate) {
         return (now, ready, failed) -> {
             if (now) {
@@ -124,7 +128,7 @@ public final class WatchService implements BindableService {
         return stream;
     }
 
-    /// By what the client's roles allow when it asks.
+    /// Returns a check that uses the client's roles at the time of each create request.
     private WatchStream.Permit permit(int keyspace) {
         Caller caller = Credentials.current();
         return (key, rangeEnd) -> {
@@ -140,12 +144,13 @@ public final class WatchService implements BindableService {
         };
     }
 
-    /// Streams that are open.
+    /// Returns the number of open streams.
     public int activeStreams() {
         return streams.size();
     }
 
-    /// Ends all streams, which would otherwise stay for as long as their clients do. Clients go on with another node.
+    /// Ends all streams, which would otherwise last as long as their clients keep them open. The
+    /// clients continue on another node.
     public void stop() {
         stopping = true;
         streams.forEach(stream -> stream.cutOff(ErrorMapper.status(ProposalFailure.STOPPED)));

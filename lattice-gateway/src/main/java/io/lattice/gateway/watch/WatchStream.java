@@ -28,21 +28,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One Watch call with all its watchers. Everything happens on the stream's thread, in [#pump()], which sends while the
-/// transport has room: first answers, then what was just applied, then what watchers that are behind have missed. When there
-/// is no room nothing is taken from anywhere, so that a client that doesn't read is sent nothing and costs nothing.
+/// Serves one `Watch` call and all watchers on it. The work happens on the connection's event loop,
+/// in [#pump()], which sends while the transport is writable. It sends responses to requests first,
+/// then newly applied events, and then the past events that unsynced watchers have missed. While
+/// the transport is not writable, the stream fetches no events, so a client that does not read
+/// causes no further work.
 ///
-/// Reading the history is the exception: it runs elsewhere, one pass at a time, and its result comes back to this thread.
+/// Only reads of past events from the store run on another thread. They run one pass at a time, and
+/// each result is handed back to the event loop.
 public final class WatchStream implements StreamObserver<WatchRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(WatchStream.class);
 
-    /// The id in answers that are about no watcher.
+    /// The watch ID in responses that do not refer to a particular watcher.
     static final long NO_WATCHER = -1;
 
-    /// How often a progress request tries to find nothing waiting.
+    /// How many times a progress request tries to drain all pending events.
     private static final int PROGRESS_ATTEMPTS = 3;
 
-    /// Turns of [#pump()] after which other streams of the thread have theirs.
+    /// The number of iterations after which [#pump()] yields to other streams on the event loop.
     private static final int TURNS_MAX = 256;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -66,10 +69,11 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
 
     private long idleSinceNanos = System.nanoTime();
 
-    /// Whether the client may watch what it wants to.
+    /// Checks whether the client is authorized to watch a key range.
     @FunctionalInterface
     public interface Permit {
-        /// Why it may not watch a range, given as in a request; null if it may.
+        /// Returns the reason why the client may not watch a range, or null if it may. The range is
+        /// given as in a create request.
         @Nullable Refusal refusal(ByteString key, ByteString rangeEnd);
     }
 
@@ -95,12 +99,13 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         this.parts = new PartReader(context, thread, new Parts());
     }
 
-    /// Begins a stream on the event loop that calls.
+    /// Opens a stream on the calling event loop.
     ///
-    /// @param packs whether the call takes several messages as one, see [io.lattice.gateway.wire.PackedMessages]
-    /// @param control of the call
-    /// @param permit asked before each new watch
-    /// @param onEnd called once when it is over, for whatever reason
+    /// @param packs whether several messages may be sent in one write; see
+    ///     [io.lattice.gateway.wire.PackedMessages]
+    /// @param control controls the call's transport stream
+    /// @param permit checked before each watch is created
+    /// @param onEnd called once when the stream ends, for any reason
     public static WatchStream open(
             ServerCallStreamObserver<WatchFrame> call,
             WatchContext context,
@@ -136,18 +141,18 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         thread.run(this::release);
     }
 
-    /// The client will ask for nothing more; its watchers stay.
+    /// Handles the client's half-close. No more requests will arrive, but the watchers stay active.
     @Override
     public void onCompleted() {
         LOG.trace("a watch client closed its side");
     }
 
-    /// Asks for the next request.
+    /// Requests the next message from the client.
     void requestMore() {
         call.request(1);
     }
 
-    /// Sends what there is and room for.
+    /// Sends pending responses and events while the transport is writable.
     void pump() {
         if (ended || pumping) {
             return;
@@ -173,7 +178,8 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         }
     }
 
-    /// Others need the memory. The client would hear of the end only behind what it doesn't take.
+    /// Drops a client that is not reading while its memory is needed. The stream is reset, because
+    /// the client would otherwise see the error only after the unread data.
     private void dropUntaken() {
         if (!ended && untaken.isHeld()) {
             end(Status.UNAVAILABLE.withDescription("lattice: the client takes no events"));
@@ -195,7 +201,8 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         }
     }
 
-    /// Does a bit of what there is to do; false if there is nothing, or nothing before something else happens.
+    /// Does one step of work. Returns false if there is none, or if the stream must wait for
+    /// something.
     private boolean turn() {
         if (!outbox.isIdle()) {
             return outbox.send();
@@ -224,7 +231,8 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         return !outbox.isEmpty();
     }
 
-    /// A pass over past events ends after 256 KiB, but its last event may have any size.
+    /// Returns whether there is memory for a catch-up pass. A pass over past events ends after 256
+    /// KiB, but its last event may have any size.
     private boolean hasRoomToCatchUp() {
         return untaken.hasRoomFor(context.limits().responseBytes());
     }
@@ -287,7 +295,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
                 });
     }
 
-    /// Takes the parts of a revision that has too much for one response.
+    /// Receives the parts of a revision whose events are too large for one response.
     private final class Parts implements PartReader.Listener {
         @Override
         public void read(LongRevision revision, LongRevision.@Nullable Part part) {
@@ -354,9 +362,10 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         }
     }
 
-    /// Answers a manual progress request if all watchers have been sent everything, and drops it otherwise. As a progress
-    /// notification promises, nothing at or below its revision follows it. A watcher that compaction has ended has not been sent
-    /// everything, as in etcd, until its client cancels it.
+    /// Responds to a manual progress request if all watchers are synced and have been sent all
+    /// events, and drops the request otherwise. No event at or below the response's revision
+    /// follows it. As in etcd, a watcher that compaction has ended counts as unsynced until the
+    /// client cancels it.
     void progress() {
         if (requests.hasOvertaken()) {
             return;
@@ -372,7 +381,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         });
     }
 
-    /// Sends what waits, and tells whether that was all.
+    /// Sends the pending messages and returns whether all of them were sent.
     private boolean drained() {
         if (parts.isBusy()) {
             return false;
@@ -430,12 +439,12 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         }
     }
 
-    /// A watcher came.
+    /// Restarts the idle timeout because a watcher was added.
     void noteWatcher() {
         idleSinceNanos = System.nanoTime();
     }
 
-    /// A watcher went.
+    /// Restarts the idle timeout because a watcher was removed.
     void noteWatchersLeft() {
         idleSinceNanos = System.nanoTime();
     }
@@ -464,17 +473,17 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
                                 + " ms"));
     }
 
-    /// Ends the stream with an error. Any thread.
+    /// Ends the stream with an error. May be called from any thread.
     public void cutOff(Status status) {
         thread.run(() -> end(status));
     }
 
-    /// Stream's thread only.
+    /// Ends the stream with an error. Must be called on the stream's thread.
     void end(Status status) {
         end(status.asRuntimeException());
     }
 
-    /// Stream's thread only.
+    /// Ends the stream with an error. Must be called on the stream's thread.
     void end(StatusRuntimeException failure) {
         if (!ended) {
             release();
