@@ -5,14 +5,15 @@ import java.util.Collections;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which clients may do what concerns all tenants. Immutable.
+/// Decides which clients may call the administrative methods that affect all tenants: membership
+/// changes, MoveLeader, Defragment and Downgrade. Immutable.
 ///
-/// @param identities the certificates in `admin.identities`; if there are none, the clients of the
-///     default tenant administer, and those of a cluster's only tenant
+/// @param identities the certificate identities in `admin.identities`. If the set is empty, the
+///     administrators are the clients of the default tenant, or of a cluster's only tenant
 /// @param defaultTenantOpen whether clients that no tenant lists may use the default tenant;
 ///     administrators always may
 public record Administration(Set<String> identities, boolean defaultTenantOpen) {
-    /// The rules of a configuration that says nothing about them.
+    /// The rules that apply when the configuration does not set any.
     public static final Administration DEFAULT = new Administration(Set.of(), true);
 
     private static final Set<String> METHODS =
@@ -39,9 +40,10 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
         return !Collections.disjoint(identities, certificate);
     }
 
-    /// Returns why a client may not call a method that concerns all tenants, or null if it may.
+    /// Returns the status that refuses a call to an administrative method, or null if the client
+    /// may call it.
     ///
-    /// @param listed whether its certificate is in `admin.identities`
+    /// @param listed whether the client's certificate is in `admin.identities`
     @Nullable Status refusal(boolean listed, Tenant tenant, Tenants tenants) {
         String allowed;
         if (!identities.isEmpty()) {

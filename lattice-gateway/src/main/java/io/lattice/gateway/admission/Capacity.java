@@ -4,22 +4,23 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The configured values of each [Limit]. Immutable.
+/// The configured value of each resource [Limit], for the node and for individual tenants.
+/// Immutable.
 ///
-/// @param heapBytes the maximum heap, from which the defaults follow
+/// @param heapBytes the maximum heap size, from which the defaults are derived
 /// @param given the values that the configuration sets, by their full keys
 public record Capacity(long heapBytes, Map<String, Long> given) {
     public static final String NODE_SECTION = "limits";
     public static final String TENANTS_SECTION = "tenants";
 
-    /// The prefix of the sections of single tenants.
+    /// The prefix of the configuration sections for individual tenants.
     public static final String TENANT_SECTIONS = "tenants.tenant";
 
     public Capacity {
         given = Map.copyOf(given);
     }
 
-    /// The value of a limit, and the key that changes it.
+    /// The value of a limit, and the configuration key that sets it.
     public record Bound(long value, String key) {}
 
     /// Returns the defaults for the heap of this process.

@@ -5,8 +5,8 @@ import java.security.cert.X509Certificate;
 import java.util.HashSet;
 import java.util.Set;
 
-/// The names by which a client certificate is known: the common names of its subject, and its subject alternative names that
-/// are DNS names, addresses, URIs or mail addresses.
+/// Extracts the identities of a client certificate. These are the common names of its subject, and
+/// those subject alternative names that are DNS names, IP addresses, URIs or email addresses.
 final class ClientIdentities {
     private static final Set<Integer> KINDS =
             Set.of(
@@ -17,7 +17,7 @@ final class ClientIdentities {
 
     private ClientIdentities() {}
 
-    /// All of a certificate's. A part that can't be read names nobody.
+    /// Returns all identities of a certificate. A part that cannot be parsed contributes none.
     static Set<String> of(X509Certificate certificate) {
         Set<String> identities = new HashSet<>(SubjectNames.common(certificate));
         KINDS.forEach(kind -> identities.addAll(SubjectNames.alternative(certificate, kind)));

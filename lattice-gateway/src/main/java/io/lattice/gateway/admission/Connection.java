@@ -4,18 +4,23 @@ import io.lattice.gateway.admission.Tenants.Caller;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Who is at the other end of a connection, and which tenants that is for by the newest manifest. Thread-safe.
+/// Holds the identity of one client connection and caches which tenants the client may use. The
+/// cache is recomputed when the manifest (the control plane's description of the tenants) changes.
+/// Thread-safe.
 final class Connection {
     private final Function<Tenants, Caller> client;
     private final boolean administrator;
 
-    /// What was settled last. A race costs settling it once more: what is shared is immutable.
+    /// The cached result. It is immutable, so a race only causes it to be computed again.
     private @Nullable Settled settled;
 
     private record Settled(Tenants tenants, Caller caller) {}
 
-    /// @param client finds what a client may use, the same for the same tenants
-    /// @param administrator whether its certificate is in `admin.identities`
+    /// Creates the state of a client connection.
+    ///
+    /// @param client computes the tenants that the client may use; must return the same result for
+    ///     the same input
+    /// @param administrator whether the client's certificate is in `admin.identities`
     Connection(Function<Tenants, Caller> client, boolean administrator) {
         this.client = client;
         this.administrator = administrator;

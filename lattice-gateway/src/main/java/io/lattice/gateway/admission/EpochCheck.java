@@ -11,32 +11,38 @@ import io.lattice.cp.routing.RoutingTable;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses calls that were routed by another epoch of their tenant than the current one. A client that names none, as
-/// etcd's do, is served wherever its tenant is. A stream is held to it when it begins.
+/// Refuses calls that were routed with a routing epoch other than their tenant's current one. The
+/// routing epoch is the version of the entry that assigns a tenant to a Raft group.
+///
+/// A client sends the epoch in the call's metadata. A call without one, such as any call from an
+/// etcd client, is not checked. A stream is checked only when it starts.
 ///
 /// Thread-safe; never blocks.
 public final class EpochCheck {
-    /// The routing epoch that the caller went by.
+    /// The metadata key for the routing epoch that the client used to route the call.
     public static final Metadata.Key<String> EPOCH =
             Metadata.Key.of("lattice-routing-epoch", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final String DOMAIN = "lattice";
     private static final String REASON = "RoutingEpochChanged";
 
-    /// Expected where a tenant is nowhere any more.
+    /// The expected epoch of a tenant that no longer has a route.
     private static final long NOWHERE = 0;
 
     private final RoutingTable routes;
     private final LongAdder refused;
 
-    /// @param routes looked up at each call that names an epoch, so that a change holds from the next one on
-    /// @param refused counts the calls that named another epoch
+    /// Creates a check against a routing table.
+    ///
+    /// @param routes consulted for each call that carries an epoch, so a change applies from the
+    ///     next call
+    /// @param refused counts the calls that carried a different epoch
     public EpochCheck(RoutingTable routes, LongAdder refused) {
         this.routes = routes;
         this.refused = refused;
     }
 
-    /// What a call is to be refused with, null if nothing is wrong.
+    /// Returns the error to refuse the call with, or null if its epoch is current or absent.
     @Nullable StatusRuntimeException refusal(String tenant, Metadata headers) {
         String named = headers.get(EPOCH);
         if (named == null) {

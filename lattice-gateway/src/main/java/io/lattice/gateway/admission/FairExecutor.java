@@ -7,16 +7,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// Shares a few threads among tenants: each tenant's tasks run in the order in which they came, and tenants that have tasks
-/// waiting take turns. A task can't be interrupted, so no tenant may have all threads at once if there are others who could
-/// need one.
+/// Schedules the tasks of several tenants fairly on a small number of threads. Each tenant's tasks
+/// start in submission order, and tenants with queued tasks are served round-robin. A running task
+/// cannot be preempted, so the threads per tenant are limited to leave some for other tenants.
 ///
-/// Bounded: beyond `waitingMax` waiting tasks of all tenants, a tenant that has more than a few of them is refused with
-/// [RejectedExecutionException].
+/// The queue is bounded. Once `waitingMax` tasks are queued in total, a tenant that already has 64
+/// queued tasks is refused with [RejectedExecutionException].
 ///
 /// Thread-safe.
 public final class FairExecutor {
-    /// Tasks that a tenant may have waiting however many others have.
+    /// Number of tasks that a tenant may always queue, regardless of other tenants.
     private static final int RESERVED = 64;
 
     private final Executor threads;
@@ -29,10 +29,12 @@ public final class FairExecutor {
     private int workers;
     private int waiting;
 
-    /// @param threads runs as many tasks at once as there are threads
-    /// @param threadsMax how many those are
-    /// @param laneThreadsMax how many of them a tenant may have at once
-    /// @param waitingMax tasks that may wait
+    /// Creates a scheduler on top of an executor.
+    ///
+    /// @param threads runs the tasks; must be able to run `threadsMax` of them concurrently
+    /// @param threadsMax the number of threads to use
+    /// @param laneThreadsMax the number of threads that one tenant may use at a time
+    /// @param waitingMax the limit on queued tasks of all tenants together
     public FairExecutor(Executor threads, int threadsMax, int laneThreadsMax, int waitingMax) {
         this.threads = threads;
         this.threadsMax = threadsMax;
@@ -40,7 +42,7 @@ public final class FairExecutor {
         this.waitingMax = waitingMax;
     }
 
-    /// Runs tasks of the tenant with that keyspace.
+    /// Returns the executor for the tenant with this keyspace (the tenant's numeric key prefix).
     public Executor of(int keyspace) {
         return lanes.computeIfAbsent(keyspace, _ -> new Lane());
     }
@@ -65,7 +67,7 @@ public final class FairExecutor {
         }
     }
 
-    /// What a task throws is its thread's to report; the thread goes on.
+    /// Runs a task. An exception goes to the uncaught exception handler, and the thread continues.
     private static void run(Runnable task) {
         try {
             task.run();
@@ -112,7 +114,7 @@ public final class FairExecutor {
             }
         }
 
-        /// Joins those whose turn will come, if there is something to do.
+        /// Adds this lane to the round-robin queue if it has a task and may use another thread.
         private void queue() {
             if (!queued && !tasks.isEmpty() && running < laneThreadsMax) {
                 queued = true;

@@ -2,11 +2,11 @@ package io.lattice.gateway.admission;
 
 import java.util.function.LongUnaryOperator;
 
-/// A resource that clients make a node keep, and that is bounded for the node and for each tenant.
-/// `docs/limits.md` describes each one.
+/// A resource that a node holds on behalf of clients, such as watchers or leases, and that is
+/// limited both per node and per tenant. `docs/limits.md` describes each one.
 ///
-/// A limit has the same key in the sections `limits` (the node), `tenants` (each tenant) and
-/// `tenants.tenant.NAME` (one tenant).
+/// A limit has the same key in the configuration sections `limits` (the node), `tenants` (each
+/// tenant) and `tenants.tenant.NAME` (one tenant).
 public enum Limit {
     /// Unary calls in flight.
     CALLS("calls_max", "calls in flight", heap -> spare(heap) / 4_096),

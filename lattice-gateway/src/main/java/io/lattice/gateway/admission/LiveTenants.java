@@ -3,14 +3,17 @@ package io.lattice.gateway.admission;
 import io.lattice.cp.manifest.ManifestSource;
 import java.util.function.Supplier;
 
-/// The tenants of the newest manifest. Whoever asks anew for each call goes by a changed policy from the next call on.
-/// Thread-safe; asking costs one volatile read.
+/// Supplies the tenants of the latest manifest (the control plane's description of the tenants and
+/// their policies). Code that calls [#get] for each request sees a policy change from the next
+/// request on.
+///
+/// Thread-safe; [#get] costs one volatile read.
 public final class LiveTenants implements Supplier<Tenants> {
     private final ManifestSource source;
     private final String defaultTenant;
     private volatile Tenants current;
 
-    /// Begins with the source's manifest.
+    /// Creates a supplier that starts with the source's current manifest.
     ///
     /// @param defaultTenant the tenant of calls that name none, if the manifest has it
     public LiveTenants(ManifestSource source, String defaultTenant) {
@@ -19,7 +22,7 @@ public final class LiveTenants implements Supplier<Tenants> {
         this.current = new Tenants(source.current(), defaultTenant, null);
     }
 
-    /// Goes by what is now the source's manifest. What tenants have used counts on.
+    /// Reloads the tenants from the source's current manifest. Their usage counters carry over.
     public synchronized void refresh() {
         current = new Tenants(source.current(), defaultTenant, current);
     }

@@ -4,14 +4,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntToLongFunction;
 
-/// One [Limit] of a node, divided among its tenants.
+/// Divides one of a node's resource limits (a [Limit], such as the number of watchers) among the
+/// node's tenants.
 ///
-/// Half of the limit is reserved for the tenants in equal parts, and they share the other half. So
-/// a tenant can always use its reserve whatever the others hold, and a node's only tenant can use
-/// the whole limit. A tenant below its reserve is always admitted, even if the amount takes it
-/// beyond: otherwise a reserve would be useless once it is smaller than one request.
+/// Half of the limit is reserved for the tenants in equal parts, and they share the other half. A
+/// tenant can therefore always use its reserve, whatever the others hold, and a node's only tenant
+/// can use the whole limit. A tenant below its reserve is admitted even if the requested amount
+/// takes it past the reserve. Otherwise a reserve smaller than one request would be useless.
 ///
-/// Thread-safe and lock-free. Two callers that race for the last place may both be refused.
+/// Thread-safe and lock-free. Two callers that race for the last unit may both be refused.
 public final class Pool {
     private final Limit limit;
     private final Capacity capacity;
@@ -29,9 +30,9 @@ public final class Pool {
         divide(Map.of());
     }
 
-    /// Divides the pool among these tenants. Whatever they hold already stays counted.
+    /// Divides the pool among these tenants. Amounts that they already hold stay counted.
     ///
-    /// @param tenants their names by keyspace
+    /// @param tenants the tenants' names by keyspace (a tenant's numeric key prefix)
     public void divide(Map<Integer, String> tenants) {
         int count = Math.max(1, tenants.size());
         long each = Math.max(1, bound.value() / 2 / count);
@@ -40,8 +41,8 @@ public final class Pool {
         tenants.forEach((keyspace, name) -> of(keyspace).boundBy(capacity.ofTenant(limit, name)));
     }
 
-    /// Also counts what the replicated state holds, such as leases. Callers then take a place only
-    /// while their command is in flight.
+    /// Makes the pool also count resources in the replicated state, such as leases. Callers then
+    /// take an amount only while the command that creates the resource is in flight.
     ///
     /// @param amounts returns the amount of a keyspace; must be quick and thread-safe
     public void countStored(IntToLongFunction amounts) {

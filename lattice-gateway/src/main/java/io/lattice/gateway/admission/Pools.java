@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/// The [Pool] of each [Limit] of a node, for all of its groups. Thread-safe.
+/// Holds a node's resource pools: one [Pool] for each [Limit], which divides that limit among the
+/// tenants. All Raft groups on the node use the same pools. Thread-safe.
 public final class Pools {
     private final Map<Limit, Pool> pools = new EnumMap<>(Limit.class);
     private final Capacity capacity;

@@ -4,21 +4,24 @@ import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.ServerCall;
 
-/// Has a service take a call within a context, unless the call is refused when its request comes: the service hears of nothing
-/// after that.
+/// A gRPC call listener that lets an interceptor refuse a call when its request arrives. After a
+/// refusal the service sees a cancellation and receives no further events. Otherwise the listener
+/// forwards all events, and runs the service's `onHalfClose` in a given gRPC context.
 ///
-/// @param <Q> request message
+/// @param <Q> the request type
 public abstract class RefusableListener<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Context context;
     private boolean refused;
 
-    /// @param context in which the service takes the call
+    /// Wraps a service's listener.
+    ///
+    /// @param context the context in which the service handles the call
     protected RefusableListener(ServerCall.Listener<Q> service, Context context) {
         super(service);
         this.context = context;
     }
 
-    /// Keeps the call from the service. The caller closes it.
+    /// Cancels the call for the service and drops all later events. The caller must close the call.
     protected final void refuse() {
         refused = true;
         super.onCancel();
@@ -35,7 +38,7 @@ public abstract class RefusableListener<Q> extends SimpleForwardingServerCallLis
         }
     }
 
-    /// A service takes a call with one request when that is complete.
+    /// Forwards the event in the call's context. A service handles a single-request call here.
     @Override
     public void onHalfClose() {
         if (refused) {

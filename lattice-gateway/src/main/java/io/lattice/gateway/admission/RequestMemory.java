@@ -10,13 +10,13 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Bounds the memory that requests hold on a port, over all connections: heads, bodies that are
-/// still arriving, and large requests until they are answered.
+/// Limits the memory that requests hold across all connections of a port. It counts request
+/// headers, bodies that are still arriving, and large requests that have no response yet.
 ///
-/// A tenant may hold only a multiple of what it leaves free, so that something is always left for
-/// the next one, however many tenants there are. A tenant that is alone gets two thirds for large
-/// requests and three quarters for small ones. Clients without a tenant share one fifth. A request
-/// that does not fit is refused.
+/// A tenant may hold only a multiple of the memory that it leaves free, so some is always left for
+/// the next tenant, however many there are. A tenant on its own can use two thirds of the memory
+/// for large requests and three quarters for small ones. Clients without a tenant share one fifth.
+/// A request that does not fit is refused.
 ///
 /// Thread-safe.
 public final class RequestMemory extends ServerTransportFilter {
@@ -40,7 +40,9 @@ public final class RequestMemory extends ServerTransportFilter {
     private final Map<String, Long> heldByAccount = new HashMap<>();
     private long held;
 
-    /// @param bytesMax for all tenants together
+    /// Creates the memory budget of a port.
+    ///
+    /// @param bytesMax the limit for all tenants together
     public RequestMemory(long bytesMax) {
         this.bytesMax = bytesMax;
     }
@@ -75,7 +77,7 @@ public final class RequestMemory extends ServerTransportFilter {
         return (long) ((bytesMax - others) * factor / (factor + 1));
     }
 
-    /// The memory of one request. Used by one thread at a time.
+    /// The memory reserved for one request. Used by one thread at a time.
     public final class Claim {
         private final Attributes connection;
         private final @Nullable String namedTenant;
@@ -108,7 +110,7 @@ public final class RequestMemory extends ServerTransportFilter {
             return null;
         }
 
-        /// Gives everything back. The claim may grow again.
+        /// Releases all memory of this claim. The claim may grow again afterwards.
         public void release() {
             var _ = resize(0);
         }

@@ -2,12 +2,12 @@ package io.lattice.gateway.admission;
 
 import io.lattice.proto.command.Command;
 
-/// Where a tenant's calls go.
+/// The routing information that a tenant's commands carry: its keyspace and its routing epoch.
 ///
-/// @param keyspace the number that begins every key of the tenant in the store
-/// @param epoch of the routing entry that says so; replicated with each command
+/// @param keyspace the number that prefixes every key of the tenant in the store
+/// @param epoch the version of the tenant's routing entry; replicated with each command
 public record Route(int keyspace, long epoch) {
-    /// A command of the tenant's, without its operation.
+    /// Returns a command builder with the keyspace and epoch set. The caller adds the operation.
     public Command.Builder command() {
         return Command.newBuilder().setKeyspace(keyspace).setRoutingEpoch(epoch);
     }

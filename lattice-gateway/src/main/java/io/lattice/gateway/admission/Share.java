@@ -4,7 +4,8 @@ import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// What one tenant holds of a [Pool]. Thread-safe and lock-free.
+/// Tracks one tenant's usage of a node-wide resource limit (a [Pool]) and decides whether the
+/// tenant may take more. Thread-safe and lock-free.
 public final class Share {
     private final Pool pool;
     private final int keyspace;
@@ -57,7 +58,7 @@ public final class Share {
         held.addAndGet(amount);
     }
 
-    /// Returns an amount that was taken or added.
+    /// Releases an amount that was taken or added.
     public void release(long amount) {
         held.addAndGet(-amount);
     }

@@ -7,15 +7,16 @@ import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
 import org.jspecify.annotations.Nullable;
 
-/// A tenant as its calls find it.
+/// A tenant as seen by the code that handles its calls: its routing, policies and usage. Immutable
+/// except for the meter.
 ///
-/// @param name unique in the cluster
-/// @param route where its calls go
+/// @param name the tenant's name, unique in the cluster
+/// @param route the keyspace and routing epoch for its commands
 /// @param leaseTtl the TTLs that its leases may have
-/// @param quota how much it may use
-/// @param service how it is served
+/// @param quota its usage limits
+/// @param service its service settings, such as whether it is active
 /// @param group the Raft group that holds it
-/// @param meter what it has used on this node
+/// @param meter its rate limiter on this node
 public record Tenant(
         String name,
         Route route,
@@ -26,8 +27,8 @@ public record Tenant(
         TenantMeter meter) {
     private static final Context.Key<Tenant> KEY = Context.key("lattice-tenant");
 
-    /// The tenant that the call under way on this thread belongs to. Only while the service takes the call: what goes on
-    /// later keeps what it needs.
+    /// Returns the tenant of the call that this thread is handling. The tenant is only available
+    /// while the service method runs, so asynchronous work must capture what it needs.
     public static Tenant current() {
         Tenant tenant = KEY.get();
         if (tenant == null) {
@@ -36,7 +37,8 @@ public record Tenant(
         return tenant;
     }
 
-    /// What its calls are told; null if they are served.
+    /// Returns the status that refuses calls of an inactive tenant, or null if the tenant is
+    /// active.
     @Nullable Status refusal() {
         return service.active()
                 ? null
@@ -44,7 +46,8 @@ public record Tenant(
                         "lattice: the tenant \"" + name + "\" is not active");
     }
 
-    /// What its calls are told where its group isn't: clients of etcd go on with another endpoint.
+    /// Returns the status for calls that reach a node that does not host the tenant's Raft group.
+    /// It is UNAVAILABLE, so etcd clients retry on another endpoint.
     public Status elsewhere() {
         return Status.UNAVAILABLE.withDescription(
                 "lattice: the tenant \""
@@ -54,12 +57,12 @@ public record Tenant(
                         + ", which this node does not serve");
     }
 
-    /// The keyspace that holds its keys.
+    /// Returns the tenant's keyspace: the number that prefixes its keys in the store.
     public int keyspace() {
         return route.keyspace();
     }
 
-    /// `context` for a call of this tenant.
+    /// Returns `context` with this tenant as the current one.
     Context in(Context context) {
         return context.withValue(KEY, this);
     }

@@ -32,29 +32,33 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// Gives each call its tenant and holds the tenant to its quota.
+/// A gRPC interceptor that assigns each call to a tenant and enforces the tenant's rate quota.
 ///
-/// Who a connection is is settled once, when its handshake is done; which tenants that is for, once for each manifest. A call
-/// only chooses among them. What a call may not use and what doesn't exist are answered alike.
+/// A connection's identity is determined once, after its handshake. The tenants that it may use are
+/// computed once per manifest (the control plane's description of the tenants), and each call only
+/// selects one of them. A forbidden tenant and a nonexistent tenant produce the same error.
 ///
-/// Every call counts as one request when its head arrives, except LeaseKeepAlive, without which a
-/// tenant that is over its quota would lose its leases too. Bytes are those of the requests and
-/// responses of calls with one request, except snapshots: a tenant that is saved would get nothing
-/// else for long. The messages of a client's streams are paced in `rpc`.
+/// Every call counts as one request when its headers arrive. LeaseKeepAlive is exempt, because a
+/// tenant over its quota would otherwise lose its leases too. The byte quota counts the requests
+/// and responses of calls with a single request. Snapshot is exempt, because saving one would block
+/// the tenant's other calls for a long time. The `rpc` package throttles the messages of client
+/// streams.
 ///
 /// Thread-safe. Runs on the event loops.
 public final class TenantAdmission extends ServerTransportFilter implements ServerInterceptor {
-    /// Names a tenant that the caller may use.
+    /// The metadata key with which a client selects one of the tenants that it may use.
     public static final Metadata.Key<String> TENANT =
             Metadata.Key.of("lattice-tenant", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// Tells the transport which tenant a connection's call belongs to, given the value of
-    /// [#TENANT] or null. The function returns null if the connection may not use that tenant.
+    /// A connection attribute with which the transport finds the tenant of a call. The function
+    /// takes the value of [#TENANT] or null. It returns null if the connection may not use that
+    /// tenant.
     public static final Attributes.Key<Function<@Nullable String, @Nullable Tenant>> TENANT_OF =
             Attributes.Key.create("lattice-tenant-of");
 
-    /// Names the tenants against whose share a connection counts. It is absent where connections have
-    /// no shares: without TLS, and on a node with one tenant.
+    /// A connection attribute that names the tenants whose share of the connection limit this
+    /// connection counts against. It is absent where that limit is not divided: without TLS, and on
+    /// a node with one tenant.
     public static final Attributes.Key<String> CONNECTION_OWNER =
             Attributes.Key.create("lattice-connection-owner");
 
@@ -68,7 +72,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
 
     private static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
 
-    /// Asked by what has no tenant.
+    /// The gRPC health service, whose callers need no tenant.
     private static final String HEALTH_SERVICE = "grpc.health.v1.Health";
 
     private static final Set<String> UNCOUNTED = Set.of("etcdserverpb.Lease/LeaseKeepAlive");
@@ -83,7 +87,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     /// Which tenants a connection without TLS may use.
     public enum PlainText {
         ALL,
-        /// Those of a client that no tenant lists.
+        /// The same tenants as a client whose certificate no tenant lists.
         UNLISTED,
         NONE
     }
@@ -96,9 +100,10 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
 
     /// Admits calls of these tenants.
     ///
-    /// @param tenants asked anew for each call
-    /// @param epochs looks at the routing epoch of each call, before the quota does
-    /// @param anonymous whether a client with TLS needs no certificate: then it is as one that no tenant lists
+    /// @param tenants supplies the current tenants; queried for each call
+    /// @param epochs checks the routing epoch of each call, before the quota is checked
+    /// @param anonymous whether a TLS client may omit its certificate. Such a client is treated
+    ///     like one that no tenant lists
     public TenantAdmission(
             Supplier<Tenants> tenants,
             EpochCheck epochs,
@@ -219,19 +224,24 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         }
     }
 
-    /// The name of the tenant that a call belongs to, null if it has none or may not use the one that it names.
+    /// Returns the name of the call's tenant, or null if the call has no tenant or names one that
+    /// it may not use.
     public @Nullable String tenantName(ServerCall<?, ?> call, Metadata headers) {
         Tenant tenant = choose(call, headers.get(TENANT), tenants.get());
         return tenant == null ? null : tenant.name();
     }
 
-    /// Returns a check of whether the call that is beginning on this thread has lost its tenant. The
-    /// check returns the status to end the call with, or null while the call may go on.
+    /// Returns a check for whether the call that is starting on this thread has since lost access
+    /// to its tenant. The check returns the status to end the call with, or null if the call may
+    /// continue.
     public Supplier<@Nullable Status> access(ServerCall<?, ?> call, Metadata headers) {
         return access(call, headers.get(TENANT), Tenant.current(), null);
     }
 
-    /// @param admittedBy the tenants that need no further check
+    /// Returns the access check for an admitted call.
+    ///
+    /// @param admittedBy the tenants that admitted the call; the check passes while they are
+    ///     current
     private Supplier<@Nullable Status> access(
             ServerCall<?, ?> call,
             @Nullable String name,
@@ -252,8 +262,8 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         };
     }
 
-    /// Administrators may name any tenant in the calls that are theirs, since a call reaches a group
-    /// and a keyspace only through a tenant.
+    /// Selects the tenant of a call. Administrators may name any tenant in administrative calls,
+    /// because a call can reach a Raft group and a keyspace only through a tenant.
     private static @Nullable Tenant choose(
             ServerCall<?, ?> call, @Nullable String name, Tenants now) {
         Connection connection = connectionOf(call);
@@ -297,8 +307,9 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return new ServerCall.Listener<>() {};
     }
 
-    /// Clients match etcd's exact text, so the time to wait and the keys are in the details. No
-    /// exception is made, because its stack trace would cost more than the rest of the refusal.
+    /// Refuses a call that exceeds the quota. Clients match etcd's exact text, so the retry delay
+    /// and the configuration keys go into the status details. No exception is created, because its
+    /// stack trace would cost more than the rest of the refusal.
     private static <Q> ServerCall.Listener<Q> refuseOverQuota(
             ServerCall<Q, ?> call, Tenant tenant, long waitNanos) {
         QuotaFailure.Violation.Builder rate =
@@ -327,7 +338,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return new ServerCall.Listener<>() {};
     }
 
-    /// Counts the bytes of responses.
+    /// A call wrapper that charges response bytes to the tenant's quota.
     private static final class CountedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         private final TenantMeter meter;
 
@@ -352,13 +363,16 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         };
     }
 
-    /// Has the service take the call with its tenant, and counts the bytes of its request.
+    /// A call listener that runs the service in the tenant's context and charges request bytes to
+    /// the tenant's quota.
     private static final class Listener<Q> extends RefusableListener<Q> {
         private final ServerCall<Q, ?> call;
         private final @Nullable TenantMeter meter;
         private final Supplier<@Nullable Status> access;
 
-        /// @param meter null if the bytes don't count
+        /// Wraps a service's listener.
+        ///
+        /// @param meter the meter to charge, or null if bytes are not counted
         Listener(
                 ServerCall.Listener<Q> service,
                 ServerCall<Q, ?> call,
@@ -379,7 +393,8 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
             super.onMessage(message);
         }
 
-        /// A client can complete a request long after its head was admitted.
+        /// Checks access again, because a client can complete a request long after its headers were
+        /// admitted.
         @Override
         public void onHalfClose() {
             Status lost =

@@ -6,17 +6,18 @@ import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// What one tenant may still use on this node: requests, and bytes of requests and responses. Each has a bucket that holds one
-/// second's worth and fills up evenly.
+/// Rate-limits one tenant on this node, by requests per second and by request and response bytes
+/// per second. Each rate has a token bucket that holds one second's worth and refills continuously.
 ///
-/// Bytes may be overdrawn, since neither a request larger than the bucket nor a response can be had in parts: whoever overdraws
-/// waits until the debt is paid.
+/// The byte bucket may go negative, because a response, or a request larger than the bucket, cannot
+/// be split. The tenant then has to wait until the bucket has refilled.
 ///
 /// Thread-safe; never blocks.
 public final class TenantMeter {
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
-    /// Per second. Clients renew after a third of the TTL, and the shortest usual TTL is 2 s.
+    /// Keepalives allowed per lease per second. Clients renew after a third of the TTL, and the
+    /// shortest usual TTL is 2 s.
     private static final int KEEPALIVES_PER_LEASE = 2;
 
     private final @Nullable Bucket requests;
@@ -40,7 +41,8 @@ public final class TenantMeter {
         this.keepAlives = requests == null ? null : bucket(PERIOD.toNanos());
     }
 
-    /// The meter by a policy that may be another one. If it is, buckets begin anew; what was refused counts on.
+    /// Returns the meter for a policy: this one if the policy is unchanged, otherwise a meter with
+    /// full buckets that keeps the count of throttled requests.
     TenantMeter by(QuotaPolicy policy) {
         return policy.equals(quota) ? this : new TenantMeter(policy, throttled);
     }
@@ -55,10 +57,11 @@ public final class TenantMeter {
                         .build();
     }
 
-    /// Takes a request in.
+    /// Admits a request and charges it to the quota, unless the quota is exhausted.
     ///
-    /// @param size of the request in bytes
-    /// @return 0, or, if the tenant is over its quota, in how many nanoseconds it won't be any more
+    /// @param size the size of the request in bytes
+    /// @return 0 if the request is admitted, otherwise the nanoseconds until the tenant is within
+    ///     its quota again
     long admit(int size) {
         if (bytes != null && bytes.getAvailableTokens() < 1) {
             throttled.increment();
@@ -75,12 +78,13 @@ public final class TenantMeter {
         return 0;
     }
 
-    /// Returns whether the tenant has a rate of requests or of bytes.
+    /// Returns whether the tenant has a request rate limit or a byte rate limit.
     public boolean isLimited() {
         return requests != null || bytes != null;
     }
 
-    /// Counts a message of a watch stream as a request. The stream pays its debt by [#pauseNanos].
+    /// Counts a message on a watch stream as a request, even if that exceeds the quota. The stream
+    /// makes up for the excess by pausing for [#pauseNanos].
     public void countMessage(int size) {
         if (requests != null) {
             var _ = requests.consumeIgnoringRateLimits(1);
@@ -113,19 +117,19 @@ public final class TenantMeter {
         return bucket == null ? 0 : bucket.estimateAbilityToConsume(1).getNanosToWaitForRefill();
     }
 
-    /// Whether bytes count.
+    /// Returns whether the tenant has a byte rate limit.
     boolean countsBytes() {
         return bytes != null;
     }
 
-    /// Counts bytes that need no leave.
+    /// Charges bytes to the quota unconditionally, even if that exceeds it.
     public void used(int size) {
         if (bytes != null && size > 0) {
             var _ = bytes.consumeIgnoringRateLimits(size);
         }
     }
 
-    /// Requests that were refused since the node started.
+    /// Returns the number of requests throttled since the node started.
     public long throttled() {
         return throttled.sum();
     }

@@ -10,7 +10,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// All tenants of a manifest, and which of them a connection may use. Immutable but for the meters.
+/// Indexes the tenants of one manifest (the control plane's description of the tenants) and
+/// determines which of them a connection may use. Immutable except for the tenants' rate meters.
 public final class Tenants {
     private final Map<String, Tenant> byName = new TreeMap<>();
     private final Map<String, Map<String, Tenant>> byIdentity = new HashMap<>();
@@ -19,12 +20,16 @@ public final class Tenants {
     private final Map<String, Integer> countByGroup = new HashMap<>();
     private final @Nullable Tenant defaultTenant;
 
+    /// Indexes the tenants of a manifest.
+    ///
     /// @param defaultTenant the tenant of calls that name none, if the manifest has it
     public Tenants(Manifest manifest, String defaultTenant) {
         this(manifest, defaultTenant, null);
     }
 
-    /// @param before whose meters go on; null: none
+    /// Indexes the tenants of a manifest and keeps their existing meters.
+    ///
+    /// @param before the previous tenants, whose meters carry over; null if there are none
     Tenants(Manifest manifest, String defaultTenant, @Nullable Tenants before) {
         manifest.tenants()
                 .forEach((name, entry) -> {
@@ -57,7 +62,7 @@ public final class Tenants {
         return former == null ? new TenantMeter(entry.quota()) : former.meter().by(entry.quota());
     }
 
-    /// All that a group holds, by name.
+    /// Returns the tenants of a Raft group, sorted by name.
     public List<Tenant> of(String group) {
         return byName.values().stream().filter(tenant -> tenant.group().equals(group)).toList();
     }
@@ -77,17 +82,18 @@ public final class Tenants {
         return byName.get(name);
     }
 
-    /// The one of calls that name none; null if the manifest doesn't have it.
+    /// Returns the tenant for calls that name none, or null if the manifest does not contain it.
     public @Nullable Tenant defaultTenant() {
         return defaultTenant;
     }
 
-    /// The one with that keyspace; null if there is none.
+    /// Returns the tenant with this keyspace (numeric key prefix), or null if there is none.
     public @Nullable Tenant ofKeyspace(int keyspace) {
         return byKeyspace.get(keyspace);
     }
 
-    /// The default tenant's routing epoch, or else the highest; 0 without any tenant.
+    /// Returns the default tenant's routing epoch. Without a default tenant, returns the highest
+    /// epoch of any tenant, or 0 if there are no tenants.
     public long routingEpoch() {
         return defaultTenant != null
                 ? defaultTenant.route().epoch()
@@ -97,16 +103,16 @@ public final class Tenants {
                         .orElse(0);
     }
 
-    /// A connection without TLS: it may use every tenant.
+    /// Returns the access of a connection without TLS, which may use every tenant.
     Caller insecure() {
         return new Caller(byName, defaultTenant);
     }
 
-    /// A connection with a client certificate.
+    /// Returns the access of a connection with a client certificate.
     ///
-    /// @param identities the certificate's
-    /// @param serverName what the client calls this server, null if nothing
-    /// @param defaultOpen whether it may use the default tenant if no tenant lists it
+    /// @param identities the certificate's identities
+    /// @param serverName the TLS server name (SNI) that the client sent, or null
+    /// @param defaultOpen whether the client may use the default tenant if no tenant lists it
     Caller certified(Set<String> identities, @Nullable String serverName, boolean defaultOpen) {
         Map<String, Tenant> permitted = new TreeMap<>();
         for (String identity : identities) {
@@ -128,13 +134,14 @@ public final class Tenants {
         return new Caller(permitted, unnamed(permitted, named));
     }
 
-    /// A connection with TLS but without a client certificate: it may use no tenant.
+    /// Returns the access of a TLS connection without a client certificate, which may use no
+    /// tenant.
     Caller uncertified() {
         return new Caller(Map.of(), null);
     }
 
-    /// Where the certificate allows several tenants, the server name chooses, or else it is the default tenant, if the
-    /// certificate allows it.
+    /// Returns the tenant for calls that name none. If the certificate permits several tenants, the
+    /// server name selects one. Failing that, the default tenant is used if it is permitted.
     private @Nullable Tenant unnamed(Map<String, Tenant> permitted, @Nullable Tenant named) {
         Collection<Tenant> candidates = permitted.values();
         if (candidates.size() == 1) {
@@ -146,14 +153,14 @@ public final class Tenants {
         return defaultTenant != null && candidates.contains(defaultTenant) ? defaultTenant : null;
     }
 
-    /// A connection's choice of tenants, settled once for all its calls.
+    /// The tenants that one connection may use, computed once for all of its calls.
     ///
-    /// @param permitted the tenants that it may use, by name
-    /// @param unnamed the tenant of calls that name none; null if they must
+    /// @param permitted the permitted tenants, by name
+    /// @param unnamed the tenant for calls that name none; null if calls must name one
     record Caller(Map<String, Tenant> permitted, @Nullable Tenant unnamed) {
-        /// The tenant of a call, null if it has none.
+        /// Returns the tenant for a call, or null if no permitted tenant matches.
         ///
-        /// @param name what the call asks for, null if nothing
+        /// @param name the tenant that the call names, or null
         @Nullable Tenant choose(@Nullable String name) {
             return name == null ? unnamed : permitted.get(name);
         }

@@ -1,6 +1,10 @@
-/// What stands between a call and its service, in order: tenant, identity, epoch, quota, metrics. So far which tenant a
-/// call belongs to, whether it came by the tenant's current routing, whether its quota lets the call in, and whose turn it is
-/// where tenants share threads. Runs on the event loops: must not block. Knows neither consensus nor the store.
+/// Admission control for client calls. A call passes these stages before it reaches its service:
+/// tenant, identity, epoch, quota, metrics. This package determines a call's tenant, checks that
+/// the call used the tenant's current routing, and enforces quotas and resource limits. It also
+/// schedules tenants fairly on shared threads.
+///
+/// The code runs on the event loops and must not block. It depends on neither consensus nor the
+/// store.
 @NullMarked
 package io.lattice.gateway.admission;
 

@@ -25,9 +25,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Writes down who asked for what, and what came of it: one line a call, by the logger [#LOGGER]; of streams one more for each
-/// request. Who that is, is settled once for each connection. Values and passwords never show, see [AuditedFields]. Runs on event loops; the line is written there, so that a call is
-/// answered only after it.
+/// A gRPC interceptor that writes the audit log: who made each call, what it requested, and the
+/// outcome. It logs one line per call to the logger [#LOGGER], and one more line for each request
+/// on a client stream. Read-only calls are logged only if that is configured. The client's identity
+/// is determined once per connection. Values and passwords are never logged; see [AuditedFields].
+///
+/// Runs on the event loops. The line is written synchronously, before the call's status is sent.
 public final class AuditLog extends ServerTransportFilter implements ServerInterceptor {
     /// The logger's name.
     public static final String LOGGER = "lattice.audit";
@@ -39,7 +42,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     private static final String NO_TENANT = "-";
     private static final String NO_USER = "-";
 
-    /// What changes nothing. A method that isn't listed is always written down.
+    /// The read-only methods. A method that is not listed here is always logged.
     private static final Set<String> READS =
             Set.of(
                     "etcdserverpb.KV/Range",
@@ -62,27 +65,30 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     private final RequestIds ids;
     private final TenantNames tenants;
 
-    /// Told in whose name a call is made, if that comes out.
+    /// A callback that receives the user of a call once authentication has identified it.
     @FunctionalInterface
     public interface UserNote {
-        /// The name of the user.
+        /// Records the user's name.
         void user(String name);
     }
 
-    /// Takes the user of the call under way on this thread. Good for as long as the call.
+    /// Returns the callback that records the user of the call that this thread is handling. The
+    /// callback stays valid for the whole call.
     public static UserNote userNote() {
         UserNote note = NOTE.get();
         return note == null ? _ -> {} : note;
     }
 
-    /// Tells which tenant a call belongs to.
+    /// Resolves the tenant that a call belongs to.
     @FunctionalInterface
     public interface TenantNames {
-        /// The tenant's name, null if the call has none.
+        /// Returns the tenant's name, or null if the call has no tenant.
         @Nullable String of(ServerCall<?, ?> call, Metadata headers);
     }
 
-    /// @param reads whether calls that change nothing are written down too
+    /// Creates the interceptor.
+    ///
+    /// @param reads whether read-only calls are logged too
     public AuditLog(boolean reads, RequestIds ids, TenantNames tenants) {
         this.reads = reads;
         this.ids = ids;
@@ -132,7 +138,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
         };
     }
 
-    /// Whoever finds out in whose name the call is made, tells the entry.
+    /// Starts the call in a context through which authentication reports the user to the entry.
     private static <Q, R> ServerCall.Listener<Q> start(
             Entry entry, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         Context noting = Context.current().withValue(NOTE, name -> entry.user = name);
@@ -149,7 +155,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
         return transport.toBuilder().set(WHO, who(transport)).build();
     }
 
-    /// The common name of the client's certificate.
+    /// Returns the common name of the client's certificate.
     private static String who(Attributes transport) {
         SSLSession session = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         if (session == null) {
@@ -160,7 +166,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                     ? name(certificate)
                     : ANONYMOUS;
         } catch (SSLPeerUnverifiedException e) {
-            // It showed none.
+            // The client presented no certificate.
             return ANONYMOUS;
         }
     }
@@ -170,7 +176,8 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
         return names.isEmpty() ? certificate.getSubjectX500Principal().getName() : names.getFirst();
     }
 
-    /// What is known of one call. Touched by its event loop, and by the thread that answers it.
+    /// The audit data of one call. Accessed by the call's event loop and by the thread that
+    /// responds.
     private static final class Entry {
         private final String method;
         private final String who;

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// What of a request goes into the audit log: what it is about, by the names of fields that may be shown. Everything else is
-/// left out, so that a field that is added to the API later can't give a value or a password away.
+/// Formats a request for the audit log. Only fields on an allowlist of names are included, such as
+/// keys, lease IDs and user names. A field that is added to the API later therefore cannot leak a
+/// value or a password.
 public final class AuditedFields {
     private static final Set<String> SHOWN =
             Set.of(
@@ -42,7 +43,8 @@ public final class AuditedFields {
 
     private AuditedFields() {}
 
-    /// The shown fields of a request as `key=… range_end=…`, those of a txn's operations after their names.
+    /// Returns the allowed fields of a request in the form `key=… range_end=…`. The fields of each
+    /// operation in a txn follow the operation's name.
     public static String of(Message request) {
         AuditedFields audited = new AuditedFields();
         audited.add(request, 0);
@@ -87,7 +89,7 @@ public final class AuditedFields {
         };
     }
 
-    /// As text if it is text, else in hexadecimal digits.
+    /// Formats a key as text if it is printable UTF-8, and in hexadecimal otherwise.
     private static String key(ByteString key) {
         ByteString start = key.substring(0, Math.min(key.size(), KEY_BYTES_MAX));
         String end = key.size() > KEY_BYTES_MAX ? "…" : "";

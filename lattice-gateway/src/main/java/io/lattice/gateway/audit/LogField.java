@@ -2,9 +2,10 @@ package io.lattice.gateway.audit;
 
 import org.jspecify.annotations.Nullable;
 
-/// An argument of a log message with a name: text shows it as `name=value`, and a line of JSON has a field for it, too.
+/// A named argument of a log message. Text logs show it as `name=value`, and JSON logs also give it
+/// a field of its own.
 public record LogField(String name, @Nullable Object value) {
-    /// Names an argument.
+    /// Returns a named argument.
     public static LogField keyValue(String name, @Nullable Object value) {
         return new LogField(name, value);
     }

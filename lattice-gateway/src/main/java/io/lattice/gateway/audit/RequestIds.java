@@ -5,9 +5,10 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Names calls, so that what is logged of one in several places, on this side and the client's, can be brought together. Thread-safe.
+/// Assigns request IDs to calls, so that the server's and the client's log entries for one call can
+/// be correlated. Thread-safe.
 public final class RequestIds {
-    /// What a client calls its request.
+    /// The header in which a client supplies its own request ID.
     private static final Metadata.Key<String> GIVEN =
             Metadata.Key.of("x-request-id", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -22,8 +23,10 @@ public final class RequestIds {
         this.prefix = HexFormat.of().formatHex(random) + "-";
     }
 
-    /// The client's own name for the call, if it sent a short one in `x-request-id`, else one made up: unique for this process,
-    /// and almost surely for all. One that is made up is put into the headers, so that the call keeps it. On the call's event loop.
+    /// Returns the client's `x-request-id` if it has 1 to 64 characters, and a generated ID
+    /// otherwise. A generated ID is unique in this process and almost certainly across processes.
+    /// It is stored in the headers, so that the call keeps the same ID. Must be called on the
+    /// call's event loop.
     public String of(Metadata headers) {
         String given = headers.get(GIVEN);
         if (given != null && !given.isEmpty() && given.length() <= GIVEN_CHARS_MAX) {

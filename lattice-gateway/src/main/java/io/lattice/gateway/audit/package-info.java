@@ -1,4 +1,5 @@
-/// Writes the audit log: one line for each connection and for each call that changes something.
+/// Writes the audit log, which has one line for each call that changes state and optionally for
+/// each read. Also provides request IDs and escaping for log output.
 @NullMarked
 package io.lattice.gateway.audit;
 

@@ -24,16 +24,19 @@ import io.netty.util.internal.ThreadExecutorMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Stands before all services of a group: hands them the [Credentials] of each call, and refuses what [RequiredRole] says that the user may
-/// not call. For tenants without authentication it looks at nothing. On the calls' event loops.
+/// A gRPC interceptor that enforces authentication in front of all services of one Raft group. It
+/// attaches the caller's [Credentials] to each call, and refuses the call if the user lacks the
+/// method's [RequiredRole]. It checks no credentials for tenants that have authentication disabled.
+/// Runs on the call's event loop.
 public final class AuthGate implements ServerInterceptor {
-    /// etcd's words. A certificate that a proxy shows for all its clients must not make them that user.
+    /// etcd's error text. A proxy presents one certificate for all its clients, and they must not
+    /// be authenticated as that certificate's user.
     private static final Status COMMON_NAME =
             Status.INVALID_ARGUMENT.withDescription(
                     "CommonName of client sending a request against gateway will be ignored and not"
                             + " used as expected");
 
-    /// What grpc-gateway, which etcd's proxies are, adds to its clients' requests.
+    /// A header that grpc-gateway, on which etcd's proxies are built, adds to forwarded requests.
     private static final Metadata.Key<String> FROM_PROXY =
             Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -43,8 +46,10 @@ public final class AuthGate implements ServerInterceptor {
     private final boolean certificateUsers;
     private final EndableStreams streams = new EndableStreams();
 
-    /// @param gate waits for tokens that this node doesn't know yet
-    /// @param certificateUsers whether the common name of a client's certificate is its user
+    /// Creates the interceptor for a Raft group.
+    ///
+    /// @param gate used to wait for the log entry of a token that this node has not applied yet
+    /// @param certificateUsers whether the common name of a client's certificate identifies a user
     AuthGate(GroupHandle group, LinearizableGate gate, Tokens tokens, boolean certificateUsers) {
         this.group = group;
         this.gate = gate;
@@ -63,7 +68,7 @@ public final class AuthGate implements ServerInterceptor {
             call.close(COMMON_NAME, new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        // A proxy for JSON shows one certificate for all its clients, too.
+        // A JSON proxy also presents one certificate for all its clients.
         boolean proxied = json || headers.containsKey(FROM_PROXY);
         Credentials caller = new Credentials(tokens, tenant, headers, proxied ? null : commonName);
         Context context = caller.in(Context.current());
@@ -138,7 +143,8 @@ public final class AuthGate implements ServerInterceptor {
         }
     }
 
-    /// Looks at a call's request, and has the service take it with its credentials.
+    /// A call listener that checks the required role for each request and runs the service with the
+    /// caller's credentials.
     private abstract static class Listener<Q> extends RefusableListener<Q> {
         private final ServerCall<Q, ?> call;
         private final RequiredRole need;

@@ -69,25 +69,28 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// etcdserverpb.Auth. Changes go through the log, where it is decided whether who asks may make them; what is only read is
-/// linearizable, as in etcd. Passwords become hashes here.
+/// Implements etcd's `etcdserverpb.Auth` service, which manages users, roles and logins. Changes go
+/// through the Raft log, and the caller's permission is checked when they are applied. Reads are
+/// linearizable, as in etcd. Passwords are hashed here, before they are proposed.
 final class AuthService extends AuthGrpc.AuthImplBase {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-    /// What the role root may do, whatever was granted to it.
+    /// The permission of the root role, regardless of what was granted to it.
     private static final Permission EVERYTHING =
             Permission.newBuilder()
                     .setPermType(Permission.Type.READWRITE)
                     .setRangeEnd(ZERO)
                     .build();
 
-    /// Of a user's name in UTF-8: each of its tokens and leases remembers it.
+    /// Maximum length of a user name in UTF-8. Each of the user's tokens and leases stores the
+    /// name.
     static final int NAME_BYTES_MAX = 512;
 
-    /// Of a role's name in UTF-8: it is a key in a snapshot, and etcd can change no longer one.
+    /// Maximum length of a role name in UTF-8. The name is a key in a snapshot, and etcd cannot
+    /// modify a longer key.
     private static final int ROLE_NAME_BYTES_MAX = 32_768;
 
-    /// What a user, role or permission takes beside its text, at most.
+    /// Upper bound on the memory of a user, role or permission, excluding its text.
     private static final int ENTRY_BYTES = 256;
 
     private static final Status PASSWORD_TOO_LONG =
@@ -103,7 +106,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     private final Login login;
     private final Pool memory;
 
-    /// @param gate reads have to pass it
+    /// Creates the service for a Raft group.
+    ///
+    /// @param gate makes reads linearizable
     /// @param memory bounds the bytes of users, roles and permissions
     AuthService(
             GroupHandle group,
@@ -130,7 +135,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         login.begin(Tenant.current(), request, new Reply<>(observer));
     }
 
-    /// Answers from the newest state.
+    /// Responds from the current auth state after a linearizable read barrier.
     private <A> void read(StreamObserver<A> observer, Function<Reading, A> reading) {
         Reply<A> reply = new Reply<>(observer);
         int keyspace = Tenant.current().keyspace();
@@ -151,9 +156,11 @@ final class AuthService extends AuthGrpc.AuthImplBase {
                 reply::fail);
     }
 
-    /// The state that answers, and who asks it.
+    /// The auth state that a read is served from, with the response header and the caller.
     private record Reading(AuthState auth, ResponseHeader header, Caller caller) {
-        /// @param others which users may have the answer, too
+        /// Refuses the read unless the caller has the root role or is otherwise allowed.
+        ///
+        /// @param others tests the names of users that are allowed without the root role
         void requireRootOr(Predicate<String> others) {
             Permissions permissions = caller.permissions(auth);
             Refusal refusal = permissions.root();
@@ -167,7 +174,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         }
     }
 
-    /// For everybody; but a token that is sent has to be good.
+    /// Returns the auth status to any caller. If the call carries a token, it must be valid.
     @Override
     public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> observer) {
         read(
@@ -268,7 +275,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             new Reply<>(observer).fail(refusal);
             return;
         }
-        // The hash is the server's own field, whatever a client writes there.
+        // Only the server may set the hash, so a value from the client is discarded.
         AuthUserAddRequest.Builder kept = request.toBuilder().clearPassword().clearHashedPassword();
         if (request.getOptions().getNoPassword()) {
             propose(observer, AuthCommand.newBuilder().setUserAdd(kept));
@@ -280,7 +287,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         }
     }
 
-    /// Why nobody can have a name; null if somebody can.
+    /// Returns the status that refuses a user name as too long, or null if the name is acceptable.
     static @Nullable Status refusal(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;
         return bytes <= NAME_BYTES_MAX
@@ -290,7 +297,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
                                 .formatted(bytes, NAME_BYTES_MAX));
     }
 
-    /// To an empty password nothing fits.
+    /// Changes a user's password. After a change to the empty password, no password matches.
     @Override
     public void userChangePassword(
             AuthUserChangePasswordRequest request,
@@ -314,7 +321,8 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         }
     }
 
-    /// Proposes a command with a password's hash. Who may not give it is refused before, since hashing is dear.
+    /// Hashes a password and proposes a command that contains the hash. An unauthorized caller is
+    /// refused first, because hashing is expensive.
     private <A> void hash(
             StreamObserver<A> observer, String password, Function<String, AuthCommand.Builder> of) {
         Reply<A> reply = new Reply<>(observer);

@@ -15,7 +15,8 @@ import java.time.Clock;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// Authentication of one group's tenants: what stands before its services, and the service that manages users.
+/// Assembles authentication for the tenants of one Raft group: the interceptor in front of the
+/// group's services, the token provider, and the Auth service that manages users and roles.
 public final class Authentication {
     private final AuthGate gate;
     private final AuthService service;
@@ -32,7 +33,9 @@ public final class Authentication {
             @Nullable TokenKeys jwt,
             String defaultTenant) {}
 
-    /// @param gate what has to be linearizable has to pass it
+    /// Sets up authentication for a Raft group.
+    ///
+    /// @param gate the read barrier for operations that must be linearizable
     public Authentication(
             GroupHandle group,
             Headers headers,
@@ -70,7 +73,7 @@ public final class Authentication {
         return simple;
     }
 
-    /// Goes before all services of the group.
+    /// Returns the interceptor that must run before all services of the group.
     public ServerInterceptor gate() {
         return gate;
     }
@@ -87,7 +90,7 @@ public final class Authentication {
         }
     }
 
-    /// etcdserverpb.Auth.
+    /// Returns the `etcdserverpb.Auth` service.
     public BindableService service() {
         return service;
     }

@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What a call says about who asks: a token, or else the common name of its client's certificate. Nothing is looked at before
-/// somebody wants to know, and nobody does for tenants without authentication. Any thread.
+/// The credentials that a call carries: an auth token or, without one, the common name of the
+/// client's certificate. They are validated lazily, and never for tenants that have authentication
+/// disabled. Thread-safe.
 public final class Credentials implements Caller {
     private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
 
-    /// Log entries that a node may lack of what others have answered.
+    /// The number of log entries by which this node may plausibly lag behind other nodes.
     private static final long LAG_MAX = 100_000;
 
     private static final Context.Key<Credentials> KEY = Context.key("lattice-credentials");
@@ -38,10 +39,10 @@ public final class Credentials implements Caller {
     private final @Nullable String commonName;
     private final AuditLog.UserNote note;
 
-    /// Whether the token counts for the whole call once it was good.
+    /// Whether the token stays valid for the whole call once it has been validated.
     private final boolean lasting;
 
-    /// Whom the token of a lasting call was good for.
+    /// The user for whom the token was validated, if the credentials are lasting.
     private volatile @Nullable String user;
 
     private Credentials(
@@ -59,13 +60,16 @@ public final class Credentials implements Caller {
         this.lasting = lasting;
     }
 
-    /// @param commonName null if the client has no certificate, or it doesn't count
+    /// Reads the credentials of a call.
+    ///
+    /// @param commonName null if the client has no certificate or the certificate must not identify
+    ///     a user
     Credentials(Tokens tokens, Tenant tenant, Metadata headers, @Nullable String commonName) {
         this(tokens, tenant, token(headers), commonName, AuditLog.userNote(), false);
     }
 
-    /// A context for a call that may take longer than its token is good for: it stays in the name of the user that it came in. What
-    /// that user may do is still looked at with each step.
+    /// Returns a context for a call that may outlive its token. The call keeps the user for whom
+    /// the token was first validated. That user's permissions are still checked at each step.
     public static Context lasting(Context context) {
         Credentials given = KEY.get(context);
         return given == null
@@ -92,16 +96,17 @@ public final class Credentials implements Caller {
         return first.startsWith(SCHEME) ? first.substring(SCHEME.length()) : first;
     }
 
-    /// Those of the call under way on this thread; nobody's if no client called.
+    /// Returns the credentials of the call that this thread is handling, or an unknown caller
+    /// outside a client call.
     public static Caller current() {
         Credentials current = KEY.get();
         return current == null ? Caller.UNKNOWN : current;
     }
 
-    /// Has a command say who asks for it, if the tenant's users count.
+    /// Records the current caller in a command if the tenant has authentication enabled.
     ///
-    /// @param auth the newest state of users that is known here
-    /// @throws RefusalException if the call names itself wrongly
+    /// @param auth the latest auth state on this node
+    /// @throws RefusalException if the call's token is invalid
     public static void sign(Command.Builder command, AuthState auth) {
         if (!auth.enabled()) {
             return;
@@ -110,8 +115,8 @@ public final class Credentials implements Caller {
         if (requester.isKnown()) {
             command.setRequester(
                     io.lattice.proto.command.Requester.newBuilder()
-                            // In bytes: of a name that is no UTF-8 this node would otherwise apply
-                            // another one than the others.
+                            // Set as bytes. If the name is not valid UTF-8, this node would
+                            // otherwise apply a different name than the other nodes.
                             .setNameBytes(ByteString.copyFromUtf8(requester.name()))
                             .setAuthRevision(requester.revision()));
         }
@@ -128,7 +133,8 @@ public final class Credentials implements Caller {
             if (requester == null) {
                 throw new RefusalException(Refusal.INVALID_TOKEN);
             }
-            // One from before a change of users and roles isn't good for all steps, if for any.
+            // A token issued before a change of users or roles must not be kept for later steps. It
+            // may not even be valid for this one.
             user = lasting && requester.revision() >= auth.revision() ? requester.name() : null;
         } else if (commonName != null) {
             requester = new Requester(commonName, auth.revision());
@@ -139,7 +145,7 @@ public final class Credentials implements Caller {
         return requester;
     }
 
-    /// Tells the audit log who calls, before the first request of a stream.
+    /// Reports the caller to the audit log before the first request of a stream.
     void introduce(AuthState auth) {
         if (auth.enabled()) {
             try {
@@ -150,9 +156,10 @@ public final class Credentials implements Caller {
         }
     }
 
-    /// Whether the token comes from a log entry that this node hasn't applied.
+    /// Returns whether the token was issued by a log entry that this node has not applied yet.
     ///
-    /// @param enabled whether authentication is on, as far as this node knows: if not, a token from far ahead is another cluster's
+    /// @param enabled whether authentication is enabled on this node. If it is not, a token with an
+    ///     index far ahead is assumed to be from another cluster
     boolean areAhead(BooleanSupplier enabled, LongSupplier appliedIndex) {
         if (token == null || !(tokens instanceof SimpleTokens)) {
             return false;

@@ -6,7 +6,9 @@ import io.grpc.ServerCall;
 import io.lattice.gateway.wire.StreamControl;
 import java.util.function.Supplier;
 
-/// A call that begins later than it came. The control of its stream is to be had only while it comes, so that is taken now.
+/// Wraps a gRPC call whose start is deferred until this node has caught up with the call's auth
+/// token. The call's [StreamControl] can only be obtained while the call is arriving, so the
+/// constructor captures it for later use.
 final class LateCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final Attributes attributes;
 

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Stands in for a call's service until the call may begin, and then tells it what has happened. That isn't much: no request is
-/// read before a service wants it. Of the call's event loop.
+/// A gRPC call listener for a call whose start is deferred. It buffers the call's events and
+/// replays them to the service once the call starts. The buffer stays small, because no request is
+/// read until a service asks for it. Confined to the call's event loop.
 final class LateListener<Q> extends ServerCall.Listener<Q> {
     private static final Logger LOG = LoggerFactory.getLogger(LateListener.class);
 
@@ -27,7 +28,7 @@ final class LateListener<Q> extends ServerCall.Listener<Q> {
         this.loop = loop;
     }
 
-    /// Has the call begin, unless its client has gone. Any thread.
+    /// Starts the call unless the client has cancelled it. May be called from any thread.
     void begin(Supplier<ServerCall.Listener<Q>> start) {
         onLoop(() -> start(start));
     }
@@ -50,7 +51,7 @@ final class LateListener<Q> extends ServerCall.Listener<Q> {
         missed.clear();
     }
 
-    /// Has the call end before it has begun. Any thread.
+    /// Closes the call with an error before it has started. May be called from any thread.
     void refuse(ServerCall<Q, ?> call, StatusRuntimeException why) {
         onLoop(() -> {
             if (!over) {

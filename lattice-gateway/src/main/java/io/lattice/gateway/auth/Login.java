@@ -20,8 +20,9 @@ import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 
-/// Trades names and passwords for tokens. The password is looked at here, by the newest state of users. If that changes meanwhile, it
-/// is looked at again.
+/// Implements the Authenticate call, which exchanges a user name and password for a token. The
+/// password is verified on this node against the current auth state. If that state changes before a
+/// simple token's login command is applied, the password is verified again.
 final class Login {
     private static final int ATTEMPTS_MAX = 10;
 
@@ -54,11 +55,12 @@ final class Login {
         attempt(new Attempt(tenant, whatCounts(request), reply, 1));
     }
 
-    /// The request without the rest of what is too long. Anybody may log in, and many may wait for it.
+    /// Returns the request with an overlong name or password truncated. This bounds memory, since
+    /// any client may try to log in and many attempts may be queued.
     static AuthenticateRequest whatCounts(AuthenticateRequest request) {
         return AuthenticateRequest.newBuilder()
                 .setName(start(request.getName(), AuthService.NAME_BYTES_MAX + 1))
-                // A character more may be half of a pair.
+                // Keep one extra character, because the last one may be half of a surrogate pair.
                 .setPassword(start(request.getPassword(), Passwords.BYTES_MAX + 1))
                 .build();
     }
@@ -160,7 +162,7 @@ final class Login {
                         });
     }
 
-    /// Not on the thread that applies the log.
+    /// Retries the login on a password thread, so that it does not run on the apply thread.
     private void again(Attempt attempt) {
         Attempt next =
                 new Attempt(attempt.tenant, attempt.request, attempt.reply, attempt.number + 1);

@@ -11,16 +11,17 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.bouncycastle.crypto.generators.OpenBSDBCrypt;
 
-/// Hashes passwords with bcrypt, which takes long on purpose: on a few threads of its own, on which tenants take turns.
-/// Each password takes one of its tenant's places. Thread-safe.
+/// Hashes and verifies passwords with bcrypt. bcrypt is deliberately slow, so the work runs on a
+/// few dedicated threads that are scheduled fairly among tenants. Each queued password counts
+/// against its tenant's limit on pending hashes. Thread-safe.
 public final class Passwords implements AutoCloseable {
-    /// Of the password in UTF-8: bcrypt looks at no more.
+    /// Maximum password length in UTF-8. bcrypt ignores further bytes.
     static final int BYTES_MAX = 72;
 
     private static final int SALT_BYTES = 16;
     private static final int HASH_CHARS = 60;
 
-    /// What etcd writes.
+    /// The bcrypt version that etcd writes.
     private static final String VERSION = "2a";
 
     private final int cost;
@@ -29,14 +30,16 @@ public final class Passwords implements AutoCloseable {
     private final Pool places;
     private final SecureRandom random = new SecureRandom();
 
-    /// Of no password that anybody knows.
+    /// A hash that matches no known password.
     private final String decoy;
 
-    /// @param cost two to the power of it are the rounds
+    /// Creates the hasher and its thread pool.
+    ///
+    /// @param cost the bcrypt cost: the base-2 logarithm of the number of rounds
     public Passwords(int cost, Pool places) {
         this.places = places;
         this.cost = cost;
-        // The other half is left to those who are in already.
+        // Leave half of the processors for clients that are already logged in.
         int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         this.threads =
                 new ThreadPoolExecutor(
@@ -51,10 +54,10 @@ public final class Passwords implements AutoCloseable {
         this.decoy = "$%s$%02d$%s".formatted(VERSION, cost, ".".repeat(53));
     }
 
-    /// Runs a part of a tenant's call where passwords are hashed, when it is its turn. Clients that have gone by then cost nothing:
-    /// those that try again and again would keep the queue full.
+    /// Queues part of a tenant's call on the password threads. The task is skipped if the client
+    /// has gone by then, because clients that keep retrying would otherwise keep the queue full.
     ///
-    /// @throws io.grpc.StatusRuntimeException if the tenant has no place left
+    /// @throws io.grpc.StatusRuntimeException if the tenant has too many queued passwords
     void run(int keyspace, Reply<?> reply, Runnable part) {
         Share share = places.of(keyspace);
         share.take(1);
@@ -67,7 +70,7 @@ public final class Passwords implements AutoCloseable {
                 });
     }
 
-    /// Hashes a password, with a new salt. Takes long.
+    /// Hashes a password with a fresh salt. This is slow.
     String hash(String password) {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
@@ -75,16 +78,17 @@ public final class Passwords implements AutoCloseable {
                 VERSION, password.getBytes(StandardCharsets.UTF_8), salt, cost);
     }
 
-    /// Whether a password has a hash, which may be an etcd's. Takes long.
+    /// Returns whether a password matches a hash, which may have been created by etcd. This is
+    /// slow.
     static boolean fits(String password, String hash) {
         if (hash.length() != HASH_CHARS) {
-            // That of a user without a password: nothing fits.
+            // The user has no password, so nothing matches.
             return false;
         }
         return OpenBSDBCrypt.checkPassword(hash, password.getBytes(StandardCharsets.UTF_8));
     }
 
-    /// Takes as long as [#fits], so that an answer doesn't tell by its time which users exist.
+    /// Takes as long as [#fits], so that response times do not reveal which users exist.
     void pretend(String password) {
         var _ = fits(password, decoy);
     }

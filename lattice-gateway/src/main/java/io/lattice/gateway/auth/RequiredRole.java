@@ -6,13 +6,14 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Who may call a method while authentication is on.
+/// The privilege that a caller needs for a gRPC method while authentication is enabled.
 enum RequiredRole {
-    /// Everybody; and what is about keys or users, where the state that answers decides.
+    /// No check up front. The method is open to all callers, or it accesses keys or users and is
+    /// authorized against the state that serves it.
     NOTHING,
-    /// Whoever says who it is.
+    /// Any authenticated user.
     USER,
-    /// Users with the role root.
+    /// A user with the root role.
     ROOT;
 
     private static final Map<String, RequiredRole> BY_METHOD =
@@ -65,12 +66,13 @@ enum RequiredRole {
         return Stream.of(methods).collect(Collectors.toMap(method -> method, _ -> need));
     }
 
-    /// What a method needs by its full name. One that isn't listed needs root.
+    /// Returns the requirement for a full method name. A method that is not listed requires root.
     static RequiredRole of(String method) {
         return BY_METHOD.getOrDefault(method, ROOT);
     }
 
-    /// What this request needs of such a method: to see alarms is less than to change them.
+    /// Returns the requirement for one request. Listing alarms needs only an authenticated user,
+    /// although changing them needs root.
     RequiredRole of(Object request) {
         return request instanceof AlarmRequest alarm && alarm.getAction() == AlarmAction.GET
                 ? USER

@@ -16,8 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// JSON Web Tokens with etcd's claims, which say themselves whose they are. They are good until their time is over, or until users
-/// or roles change. The claim `tenant` names the only tenant that one is for; without it, that is the default tenant.
+/// Issues and verifies JSON Web Tokens with etcd's claims. A token contains its user's name, and is
+/// valid until it expires or until users or roles change. The `tenant` claim names the only tenant
+/// for which a token is valid. A token without that claim is for the default tenant.
 final class SignedTokens implements Tokens {
     private static final String USER = "username";
     private static final String REVISION = "revision";
@@ -25,7 +26,8 @@ final class SignedTokens implements Tokens {
     private static final String EXPIRES = "exp";
     private static final String NOT_BEFORE = "nbf";
 
-    /// Tokens that needn't be checked again. Longer ones are checked each time.
+    /// Maximum number of verified tokens in the cache. Tokens longer than `KNOWN_CHARS_MAX` are not
+    /// cached and are verified each time.
     private static final int KNOWN_MAX = 10_000;
 
     private static final int KNOWN_CHARS_MAX = 2_048;
@@ -35,7 +37,7 @@ final class SignedTokens implements Tokens {
     private final String defaultTenant;
     private final InstantSource clock;
 
-    /// Those used last. Guarded by itself.
+    /// The LRU cache of verified tokens. Guarded by its own monitor.
     private final Map<String, Claims> known =
             new LinkedHashMap<>(16, 0.75f, true) {
                 private static final long serialVersionUID = 1L;
@@ -46,10 +48,14 @@ final class SignedTokens implements Tokens {
                 }
             };
 
-    /// @param begins in seconds since 1970, as `ends`
+    /// The claims of a token whose signature has been verified.
+    ///
+    /// @param begins the start of validity, in seconds since 1970 like `ends`
     private record Claims(String user, long revision, String tenant, double begins, double ends) {}
 
-    /// @param defaultTenant whose tokens are as etcd's
+    /// Creates the token provider.
+    ///
+    /// @param defaultTenant the tenant whose tokens have no `tenant` claim, like etcd's
     SignedTokens(TokenKeys keys, Duration ttl, String defaultTenant, InstantSource clock) {
         this.keys = keys;
         this.ttl = ttl;
@@ -57,7 +63,7 @@ final class SignedTokens implements Tokens {
         this.clock = clock;
     }
 
-    /// Makes a token; null if there is only a public key.
+    /// Issues a token, or returns null if only a public key is configured.
     @Nullable String give(Tenant tenant, String user, long authRevision) {
         if (!keys.canSign()) {
             return null;
@@ -107,7 +113,7 @@ final class SignedTokens implements Tokens {
                 : null;
     }
 
-    /// Null if it isn't one of ours.
+    /// Verifies and parses a token. Returns null if it is malformed or its signature is invalid.
     private @Nullable Claims read(String token) {
         String[] parts = token.split("\\.", -1);
         if (parts.length != 3) {
@@ -115,8 +121,7 @@ final class SignedTokens implements Tokens {
         }
         try {
             JsonObject header = parse(parts[0]);
-            // What the token says of its own signature counts for nothing: it must be the
-            // configured one.
+            // Never trust the algorithm that the token names: it must be the configured one.
             if (!new JsonPrimitive(keys.method().text()).equals(header.get("alg"))
                     || !keys.verify(
                             utf8(parts[0] + "." + parts[1]),

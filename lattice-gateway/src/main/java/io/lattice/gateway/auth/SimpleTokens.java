@@ -15,9 +15,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Random texts that the log gives to users, so that all nodes know them. They are in memory only: after a restart users log in
-/// again. A token is good until it wasn't used here for a while. A tenant that has too many loses
-/// its least recently used one: refusing logins instead would lock its administrators out too.
+/// Stores etcd-style simple tokens: random strings that are issued through the Raft log, so that
+/// every node knows them. They are kept in memory only, so users must log in again after a restart.
+///
+/// A token expires on a node when it has not been used there for the token TTL. A tenant with too
+/// many tokens loses its least recently used one. Refusing logins instead would lock out the
+/// tenant's administrators too.
 final class SimpleTokens implements Tokens, TokenListener {
 
     private static final int PREFIX_LETTERS = 16;
@@ -29,7 +32,8 @@ final class SimpleTokens implements Tokens, TokenListener {
 
     private final Pool places;
 
-    /// By keyspace, each in the order of their last use. Guarded by this.
+    /// The tokens by keyspace (a tenant's numeric key prefix), each map in LRU order. Guarded by
+    /// this.
     private final Map<Integer, Map<String, Token>> tokens = new HashMap<>();
 
     private static final class Token {
@@ -49,7 +53,7 @@ final class SimpleTokens implements Tokens, TokenListener {
         this.nanoClock = nanoClock;
     }
 
-    /// The random part of a new token.
+    /// Returns the random part for a token that is about to be issued.
     String newPrefix() {
         StringBuilder prefix = new StringBuilder(PREFIX_LETTERS);
         for (int i = 0; i < PREFIX_LETTERS; i++) {
@@ -58,7 +62,8 @@ final class SimpleTokens implements Tokens, TokenListener {
         return prefix.toString();
     }
 
-    /// The log entry that gave a token, as the token says; -1 if it isn't one.
+    /// Returns the index of the log entry that the token claims issued it, or -1 if the token is
+    /// malformed.
     static long indexOf(String token) {
         int dot = token.indexOf('.');
         if (dot < 0) {
@@ -93,7 +98,8 @@ final class SimpleTokens implements Tokens, TokenListener {
     @Override
     public synchronized void given(int keyspace, String user, String token) {
         long now = nanoClock.getAsLong();
-        // Of all tenants: an idle tenant's tokens would otherwise keep their places.
+        // Expire tokens of all tenants, or an idle tenant's tokens would count against the limit
+        // forever.
         tokens.keySet().forEach(each -> removeExpired(each, now));
         Map<String, Token> own = of(keyspace);
         Share share = places.of(keyspace);

@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Tells when the user of a stream has lost something that the stream may rely on. The status is
-/// UNAVAILABLE, so that clients open the stream again and each watcher is checked as a new one is.
+/// Detects that the user of an open stream has lost a permission that the stream may rely on, and
+/// supplies the status to end the stream with. The status is UNAVAILABLE, so clients reopen the
+/// stream and each watcher is authorized again.
 ///
-/// Thread-safe. Costs one comparison while users and roles do not change.
+/// Thread-safe. A check costs one comparison while users and roles do not change.
 final class StreamAccess implements Supplier<@Nullable Status> {
     private static final Logger LOG = LoggerFactory.getLogger(StreamAccess.class);
 

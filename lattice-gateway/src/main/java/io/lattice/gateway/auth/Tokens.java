@@ -4,10 +4,11 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.statemachine.auth.Requester;
 import org.jspecify.annotations.Nullable;
 
-/// Knows whose a token is. Thread-safe and quick: asked with each call.
+/// Resolves auth tokens to users. Implementations must be thread-safe and fast, because they are
+/// consulted for every call.
 sealed interface Tokens permits SimpleTokens, SignedTokens {
-    /// The user that a token stands for; null if it isn't good.
+    /// Returns the user of a token, or null if the token is invalid.
     ///
-    /// @param authRevision the tenant's newest that is known here
+    /// @param authRevision the tenant's latest auth revision on this node
     @Nullable Requester find(Tenant tenant, String token, long authRevision);
 }

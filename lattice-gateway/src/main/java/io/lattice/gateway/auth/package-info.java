@@ -1,6 +1,9 @@
-/// Who asks, for tenants that have turned authentication on: tokens, passwords, and a gate before all services that refuses what a
-/// user may not call. What it may do with keys is decided by the state that answers. Runs on event loops; passwords are hashed on
-/// threads of their own.
+/// Authenticates the clients of tenants that have authentication enabled. The package contains
+/// tokens, password hashing, the Auth service, and an interceptor that refuses methods that a user
+/// may not call. Permissions on keys are checked elsewhere, against the state that serves the
+/// request.
+///
+/// The code runs on event loops, except that passwords are hashed on dedicated threads.
 @NullMarked
 package io.lattice.gateway.auth;
 
