@@ -11,13 +11,14 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the checks of etcd's `/livez` and `/readyz`, and counts how they ended. Thread-safe; blocks nobody.
+/// Runs the checks behind etcd's `/livez` and `/readyz` endpoints and counts their results.
+/// Thread-safe; never blocks.
 public final class HealthChecks {
     private final NodeHealth node;
     private final Map<Probe, Map<Check, Count>> counts = new EnumMap<>(Probe.class);
     private final Count health = new Count();
 
-    /// A check; its text is etcd's name for it.
+    /// An individual health check. `toString` returns etcd's name for it.
     public enum Check {
         DATA_CORRUPTION,
         SERIALIZABLE_READ,
@@ -30,7 +31,7 @@ public final class HealthChecks {
         }
     }
 
-    /// What a check is made for.
+    /// A health endpoint, `/livez` or `/readyz`, with the checks that it runs.
     public enum Probe {
         LIVEZ(Check.SERIALIZABLE_READ),
         READYZ(Check.values());
@@ -41,7 +42,7 @@ public final class HealthChecks {
             this.checks = ImmutableList.copyOf(checks);
         }
 
-        /// All that belong to it.
+        /// Returns the checks of this probe.
         public List<Check> checks() {
             return checks;
         }
@@ -52,7 +53,7 @@ public final class HealthChecks {
         }
     }
 
-    /// How often a check ended well and how often not, and how it ended last.
+    /// Counts how often a check passed and failed, and records its last result.
     public static final class Count {
         private final LongAdder passed = new LongAdder();
         private final LongAdder failed = new LongAdder();
@@ -76,7 +77,9 @@ public final class HealthChecks {
         }
     }
 
-    /// @param node is asked
+    /// Creates the checks for a node.
+    ///
+    /// @param node the node to check
     public HealthChecks(NodeHealth node) {
         this.node = node;
         for (Probe probe : Probe.values()) {
@@ -86,10 +89,11 @@ public final class HealthChecks {
         }
     }
 
-    /// Checks one after the other.
+    /// Runs checks one after the other.
     ///
-    /// @param checks some of the probe's
-    /// @param result given for each why it failed, or an empty text; once, on any thread
+    /// @param checks a subset of the probe's checks
+    /// @param result receives each check's failure reason, or an empty string if it passed; called
+    ///     once, on any thread
     public void run(Probe probe, Collection<Check> checks, Consumer<Map<Check, String>> result) {
         run(probe, checks.iterator(), new EnumMap<>(Check.class), result);
     }
@@ -130,17 +134,17 @@ public final class HealthChecks {
         }
     }
 
-    /// Counts an answer of `/health`, which has checks of its own.
+    /// Counts a response of `/health`, which runs its own checks.
     public void countHealth(boolean healthy) {
         health.add(healthy);
     }
 
-    /// Answers of `/health`.
+    /// Returns the counts of `/health` responses.
     public Count health() {
         return health;
     }
 
-    /// How a check of a probe ended.
+    /// Returns the result counts of one check of a probe.
     public Count count(Probe probe, Check check) {
         Count count = counts.getOrDefault(probe, Map.of()).get(check);
         if (count == null) {

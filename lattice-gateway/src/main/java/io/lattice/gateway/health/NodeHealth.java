@@ -5,45 +5,49 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// What the endpoints ask the node. Called on event loops: answers at once or later, and never blocks.
+/// Gives the health endpoints access to the state of the node. Methods are called on event loops
+/// and must not block: they return at once or report through a callback.
 public interface NodeHealth {
-    /// Whether the group has a leader, as far as this node knows.
+    /// Returns whether this node knows a leader of the Raft group.
     boolean hasLeader();
 
-    /// Names of the alarms that are raised, as etcd's AlarmType has them.
+    /// Returns the names of the active alarms, as in etcd's AlarmType.
     List<String> alarms();
 
     /// Reads from the store as a client would.
     ///
-    /// @param linearizable whether the leader has to confirm it
-    /// @param result given null if it succeeded, else what a client would be told; once, on any thread
+    /// @param linearizable whether the leader has to confirm the read
+    /// @param result receives null on success, or the error text that a client would get; called
+    ///     once, on any thread
     void read(boolean linearizable, Consumer<@Nullable String> result);
 
-    /// The body of /readyz without what the checks find out.
+    /// Returns the data for the body of `/readyz`, excluding the results of the checks.
     Readiness readiness();
 
-    /// Whether the node is a learner, which doesn't serve all that others do.
+    /// Returns whether the node is a learner, which does not serve all kinds of requests.
     default boolean learns() {
         return false;
     }
 
-    /// Whether the alarm CORRUPT stands for this member, which keeps it from answering.
+    /// Returns whether a CORRUPT alarm is active for this member, which stops it from serving.
     default boolean isCorrupt() {
         return false;
     }
 
-    /// Versions by the names that etcd's /version has for them.
+    /// Returns the versions, keyed by the field names of etcd's `/version`.
     Map<String, String> versions();
 
-    /// Whether and why a node can serve.
+    /// The conditions that determine whether a node is ready to serve, with details for `/readyz`.
     ///
-    /// @param cpCacheFresh the manifest is fresh enough for linearizable operations
-    /// @param routingEpochValid the manifest has a routing epoch
-    /// @param leaderElected the group has a leader
-    /// @param adaptersReady the node takes requests: its client port is open, and it isn't stopping
-    /// @param manifestDigest "sha256:" and hexadecimal digits
-    /// @param routingEpoch of the default tenant
-    /// @param cacheAgeSeconds since the control plane confirmed the manifest
+    /// @param cpCacheFresh whether the cached manifest (the control plane's description of the
+    ///     tenants) is fresh enough for linearizable operations
+    /// @param routingEpochValid whether the manifest has a routing epoch
+    /// @param leaderElected whether the Raft group has a leader
+    /// @param adaptersReady whether the node accepts requests: its client port is open and it is
+    ///     not stopping
+    /// @param manifestDigest the manifest's digest: "sha256:" followed by hexadecimal digits
+    /// @param routingEpoch the routing epoch of the default tenant
+    /// @param cacheAgeSeconds the time since the control plane last confirmed the manifest
     record Readiness(
             boolean cpCacheFresh,
             boolean routingEpochValid,

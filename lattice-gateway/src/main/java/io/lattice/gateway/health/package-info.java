@@ -1,4 +1,5 @@
-/// How a node is, for those who have to know whether to send it requests or to start it anew.
+/// Liveness and readiness checks of a node, which load balancers and supervisors use to decide
+/// whether to send it requests or restart it.
 @NullMarked
 package io.lattice.gateway.health;
 

@@ -5,8 +5,9 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpHeadersFactory;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 
-/// Makes the headers and trailers of HTTP/1.1 requests, with a limit on their number. The limit on
-/// bytes is not enough, since a line of five bytes takes twenty times as much heap.
+/// Creates the header and trailer collections of HTTP/1.1 requests and limits their number of
+/// entries. A limit on bytes is not enough, because a five-byte header line takes twenty times as
+/// much heap.
 final class BoundedHeaders implements HttpHeadersFactory {
     static final int LINES_MAX = 512;
 

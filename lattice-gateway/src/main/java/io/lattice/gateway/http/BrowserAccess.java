@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What pages in a browser may do with the client port.
+/// The client port's rules for requests from web pages: CORS origins and a Host allowlist.
 ///
-/// @param origins whose pages may read answers, as browsers name them; `*` for all
-/// @param hosts that requests in plain text may be addressed to; `*` for all. A page can reach the port under a name of its own, and would
-///     count as one of the same origin
+/// @param origins the origins whose pages may read responses, as browsers send them; `*` for all
+/// @param hosts the allowed Host values of plaintext requests; `*` for all. This prevents DNS
+///     rebinding, where a page reaches the port under its own host name and counts as same-origin
 public record BrowserAccess(List<String> origins, List<String> hosts) {
     public static final List<String> ANY = List.of("*");
 
-    /// As in etcd by default.
+    /// Allows all origins and hosts, which is etcd's default.
     public static final BrowserAccess ALL = new BrowserAccess(ANY, ANY);
 
     private static final String METHODS = "POST, GET, OPTIONS, PUT, DELETE";
@@ -23,9 +23,10 @@ public record BrowserAccess(List<String> origins, List<String> hosts) {
         hosts = List.copyOf(hosts);
     }
 
-    /// The headers by which a browser lets a page read the answer; none if it may not.
+    /// Returns the CORS headers that let a page read the response, or none if its origin is not
+    /// allowed.
     ///
-    /// @param origin what the request names as its page's
+    /// @param origin the request's Origin header
     public Map<String, String> headersFor(@Nullable String origin) {
         String allowed = isAmong(origins, "*") ? "*" : origin;
         return allowed == null || !isAmong(origins, allowed)
@@ -36,12 +37,12 @@ public record BrowserAccess(List<String> origins, List<String> hosts) {
                         "access-control-allow-headers", HEADERS);
     }
 
-    /// Whether a request in plain text may have a host, given without a port.
+    /// Returns whether a plaintext request may be addressed to this host, given without a port.
     public boolean allowsHost(String host) {
         return isAmong(hosts, host);
     }
 
-    /// Whether a request may have any host.
+    /// Returns whether all hosts are allowed.
     public boolean allowsAnyHost() {
         return isAmong(hosts, "*");
     }

@@ -5,14 +5,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/// Paths with empty, `.` or `..` parts. Programs make such when they add a path to an address that ends with a slash; etcd sends
-/// them on to the path without.
+/// Normalizes request paths that have empty, `.` or `..` segments. Clients produce such paths when
+/// they append a path to a URL that ends with a slash. etcd redirects them to the normalized path,
+/// and so does Lattice.
 final class CleanPath {
     private CleanPath() {}
 
-    /// Where the request belongs.
+    /// Returns the redirect target for a request.
     ///
-    /// @return path and query; null if the path is clean
+    /// @return the normalized path with the query, or null if the path is already normalized
     static @Nullable String of(QueryStringDecoder target) {
         String path = target.rawPath();
         if (!path.startsWith("/") || !(path.contains("//") || path.contains("/."))) {
@@ -22,7 +23,7 @@ final class CleanPath {
         for (String part : path.split("/", -1)) {
             switch (part) {
                 case "", "." -> {
-                    // Says nothing.
+                    // Skip the segment.
                 }
                 case ".." -> parts.pollLast();
                 default -> parts.addLast(part);

@@ -12,13 +12,15 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.ThreadFactory;
 
-/// The event loops of the client port. Without these gRPC would serve it by those that the Raft port and the connections between
-/// the nodes have: a client's request may wait for a lock of Ratis whose holder waits for votes, which then must not come on the
-/// same loop.
+/// The dedicated netty event loops of the client port. By default gRPC would share event loops with
+/// the Raft port and the connections between nodes, which could deadlock. A client request may
+/// block on a Ratis lock whose holder is waiting for votes, so the votes must arrive on another
+/// loop.
 ///
-/// @param acceptor takes connections, also while the others wait
+/// @param acceptor accepts connections, even while the other loops are blocked
 record ClientLoops(EventLoopGroup acceptor, EventLoopGroup connections) {
-    /// Has the listener use loops of its own, to be shut down once it has ended.
+    /// Configures the server to use dedicated loops. The caller must shut them down after the
+    /// server.
     ///
     /// @param count admits the connections
     static ClientLoops install(NettyServerBuilder builder, ConnectionCount count) {
@@ -38,7 +40,7 @@ record ClientLoops(EventLoopGroup acceptor, EventLoopGroup connections) {
         return new DefaultThreadFactory(name, true);
     }
 
-    /// Ends them later, once they have had nothing to do for a while.
+    /// Shuts the loops down asynchronously, after a quiet period.
     void shutdown() {
         var _ = acceptor.shutdownGracefully();
         var _ = connections.shutdownGracefully();

@@ -31,12 +31,14 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// The client port: gRPC, the JSON gateway and the endpoints for health and version, on one address or more, with TLS or in plain
-/// text. Everything runs on event loops of its own.
+/// The server for client traffic. It serves gRPC, the JSON gateway, and the health and version
+/// endpoints on one or more addresses, with TLS or in plaintext. It runs on dedicated event loops.
 ///
-/// Whatever stands before the services stands before the JSON gateway too: it gets the same intercepted services.
+/// The JSON gateway calls the same intercepted services as gRPC, so every interceptor applies to
+/// both.
 public final class ClientPort {
-    /// The system property that leaves all calls to grpc-java, in case its internals change.
+    /// The system property that disables the fast path for unary calls and leaves all calls to
+    /// grpc-java, in case its internals change.
     static final String NO_FAST_PATH = "lattice.noFastPath";
 
     private static final int KEEPALIVE_MIN_SECONDS = 5;
@@ -46,16 +48,16 @@ public final class ClientPort {
     private final RequestMemory memory;
     private final ClientLoops loops;
 
-    /// Where the port listens.
+    /// The addresses that the client port listens on.
     ///
-    /// @param addresses at least one
-    /// @param plain others, where nobody speaks TLS
-    /// @param tls of the first ones; null for plain text
+    /// @param addresses the main addresses; at least one
+    /// @param plain additional addresses that never use TLS
+    /// @param tls the TLS of the main addresses, or null for plaintext
     public record Listeners(
             List<? extends SocketAddress> addresses,
             List<InetSocketAddress> plain,
             @Nullable PortTls tls) {
-        /// What a new connection begins with; null for plain text.
+        /// Returns the TLS for an accepted connection, or null for plaintext.
         @Nullable PortTls tlsOf(Channel connection) {
             return isPlain(connection.parent().localAddress()) ? null : tls;
         }
@@ -65,7 +67,8 @@ public final class ClientPort {
                     && plain.stream().anyMatch(address -> isSame(address, bound));
         }
 
-        /// A listener on all interfaces may say so in another form than it was told to.
+        /// Compares addresses. A wildcard listener may report its address in a different form than
+        /// it was configured with.
         private static boolean isSame(InetSocketAddress one, InetSocketAddress other) {
             boolean everywhere =
                     one.getAddress().isAnyLocalAddress() && other.getAddress().isAnyLocalAddress();
@@ -73,7 +76,7 @@ public final class ClientPort {
         }
     }
 
-    /// What all connections of the port share.
+    /// The configuration and state that all connections of the client port share.
     static final class Connections {
         private final Listeners listeners;
         private final Limits limits;
@@ -123,12 +126,13 @@ public final class ClientPort {
             return fastPath;
         }
 
-        /// Whether a path is that of a gRPC method whose client sends any number of messages.
+        /// Returns whether a path belongs to a client-streaming or bidirectional gRPC method.
         boolean isClientStream(@Nullable CharSequence path) {
             return path != null && clientStreams.contains(path.toString());
         }
 
-        /// What the filters make of a connection's attributes. gRPC does the same for its own.
+        /// Applies the transport filters to a connection's attributes, as gRPC does for its
+        /// connections.
         Attributes ready(Attributes transport) {
             Attributes settled = transport;
             for (ServerTransportFilter filter : filters) {
@@ -151,7 +155,7 @@ public final class ClientPort {
             filters.forEach(filter -> filter.transportTerminated(transport));
         }
 
-        /// Whether connections are to end once their answers are out.
+        /// Returns whether the port is stopping, so connections should close after their responses.
         boolean stopping() {
             return stopping;
         }
@@ -167,14 +171,15 @@ public final class ClientPort {
 
     /// Opens the port.
     ///
-    /// @param services what is served
-    /// @param interceptors before all services, the first one first; if clients need a certificate, that is checked before
-    /// @param filters of connections, whichever protocol they speak; they may be asked several times about
+    /// @param services the gRPC services to serve
+    /// @param interceptors run before every service, in list order. The check for a required client
+    ///     certificate runs before them
+    /// @param filters applied to connections of every protocol; may be invoked several times for
     ///     one connection
-    /// @param tracers is told of every call, of gRPC and of the JSON gateway
-    /// @param browsers what pages may ask of what isn't gRPC
-    /// @param health answers for the node
-    /// @param metrics makes what `/metrics` shows; null if there is to be no such page
+    /// @param tracers creates a tracer for every gRPC and JSON gateway call
+    /// @param browsers the browser access rules for non-gRPC requests
+    /// @param health the node's health endpoints
+    /// @param metrics produces the content of `/metrics`; null disables that page
     /// @throws IOException if the address can't be used
     public static ClientPort start(
             Listeners listeners,
@@ -225,7 +230,7 @@ public final class ClientPort {
                 NettyServerBuilder.forAddress(listeners.addresses().getFirst())
                         .directExecutor()
                         .addStreamTracerFactory(tracers)
-                        // A window of its own: by default grpc measures the bandwidth, with a ping
+                        // Use a fixed window. By default gRPC estimates the bandwidth, with a ping
                         // for nearly every request.
                         .flowControlWindow(Limits.FLOW_CONTROL_WINDOW_BYTES)
                         .maxInboundMessageSize(limits.messageBytes())
@@ -265,7 +270,8 @@ public final class ClientPort {
         return service.getServiceDescriptor().getName().equals(KVGrpc.SERVICE_NAME);
     }
 
-    /// Where it listens, but not in plain text beside TLS. gRPC knows its addresses in no order.
+    /// Returns the port number of a main address, ignoring the additional plaintext addresses. With
+    /// several main addresses it may be any of them, because gRPC does not keep their order.
     public int port() {
         return server.getListenSockets().stream()
                 .filter(listener -> !connections.listeners().isPlain(listener))
@@ -274,31 +280,33 @@ public final class ClientPort {
                 .orElse(-1);
     }
 
-    /// Connections that are open, of all protocols.
+    /// Returns the number of open connections of all protocols.
     public int openConnections() {
         return connections.count().open();
     }
 
-    /// Bytes that requests hold, of all connections.
+    /// Returns the bytes that requests hold across all connections.
     long requestBytes() {
         return memory.heldBytes();
     }
 
-    /// Takes no new connections and calls; those under way go on.
+    /// Stops accepting connections and calls. Calls in flight continue.
     public void shutdown() {
         connections.stopping = true;
         server.shutdown();
     }
 
-    /// Cuts off whatever is under way. Connections with calls of the fast path end with their loops.
+    /// Aborts all calls in flight. Connections with fast-path calls close when their event loops
+    /// stop.
     public void close() {
         server.shutdownNow();
         loops.shutdown();
     }
 
-    /// Waits for what is under way after [#shutdown], and cuts off what isn't done in time.
+    /// Waits for the calls in flight after [#shutdown], and aborts those that do not finish in
+    /// time.
     ///
-    /// @return false if something was cut off
+    /// @return false if the timeout expired
     public boolean drain(Duration time) throws InterruptedException {
         try {
             if (server.awaitTermination(time.toNanos(), TimeUnit.NANOSECONDS)) {

@@ -6,14 +6,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// What happens unless something comes in time. Belongs to an event loop.
+/// A resettable timer that runs an action unless it is cleared in time. Confined to one event loop.
 final class Deadline {
-    /// Over 100 years. What is scheduled can't be later.
+    /// The longest delay that can be scheduled, which is over 100 years.
     private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE / 2);
 
     private @Nullable Future<?> running;
 
-    /// Begins anew.
+    /// Starts the timer, replacing any earlier one.
     void set(EventLoop loop, Duration time, Runnable late) {
         clear();
         Duration bounded = time.compareTo(LONGEST) < 0 ? time : LONGEST;
@@ -24,7 +24,7 @@ final class Deadline {
         return running != null;
     }
 
-    /// It came, or isn't waited for any more.
+    /// Cancels the timer.
     void clear() {
         if (running != null) {
             running.cancel(false);

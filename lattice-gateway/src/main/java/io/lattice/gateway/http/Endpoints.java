@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Which part of the port answers a request of HTTP that isn't gRPC's.
+/// Routes the client port's non-gRPC HTTP requests to the JSON gateway, the health endpoints or the
+/// metrics page.
 ///
-/// @param browsers what pages may ask
-/// @param metrics null if there are none
+/// @param browsers the CORS and Host rules
+/// @param metrics the metrics page, or null if it is disabled
 record Endpoints(
         BrowserAccess browsers,
         HealthEndpoints health,
@@ -23,10 +24,11 @@ record Endpoints(
         JsonGateway gateway) {
     private static final Logger LOG = LoggerFactory.getLogger(Endpoints.class);
 
-    /// A host with a port. An IPv6 address has brackets then.
+    /// Matches a host with a port. An IPv6 address is in brackets in that form.
     private static final Pattern PORT = Pattern.compile("\\[?([^\\[\\]]*?)]?:[0-9]*");
 
-    /// What a browser asks before a page's request: the headers of every answer tell.
+    /// The response to a CORS preflight request. It needs only the headers that every response
+    /// gets.
     private static final HttpReply PREFLIGHT = HttpReply.text(HttpResponseStatus.OK, "");
 
     private static final HttpReply UNKNOWN =
@@ -34,15 +36,15 @@ record Endpoints(
     private static final HttpReply FAILED =
             HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error\n");
 
-    /// Whether the request is a call, which is served from its head on and gets its body in pieces.
-    /// The body of any other request is discarded.
+    /// Returns whether the request is a JSON gateway call. A call is dispatched as soon as its
+    /// headers arrive and receives its body in pieces. The body of any other request is discarded.
     ///
     /// @throws IllegalArgumentException as [HttpExchange#target]
     boolean takesPieces(HttpMethod method, String uri) {
         return HttpMethod.POST.equals(method) && gateway.isCall(HttpExchange.target(uri).path());
     }
 
-    /// Whether the request is a call whose body is a stream of requests, of any length.
+    /// Returns whether the request is a call whose body is an unbounded stream of request messages.
     ///
     /// @throws IllegalArgumentException as [HttpExchange#target]
     boolean streamsRequests(HttpMethod method, String uri) {
@@ -50,8 +52,8 @@ record Endpoints(
                 && gateway.streamsRequests(HttpExchange.target(uri).path());
     }
 
-    /// What a request in plain text is told whose host isn't one of this node's; null if it may go on. By that, a page can't ask under a
-    /// name that it has made lead here.
+    /// Returns the error response for a plaintext request whose Host is not allowed, or null if the
+    /// request may proceed. This prevents DNS rebinding attacks from web pages.
     @Nullable HttpReply refusal(HttpHeaders headers, Attributes transport) {
         if (browsers.allowsAnyHost() || transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
             return null;
@@ -69,7 +71,7 @@ record Endpoints(
                                 .formatted(host));
     }
 
-    /// Answers, now or later.
+    /// Dispatches a request. The response may be sent asynchronously.
     void serve(HttpExchange exchange) {
         try {
             exchange.addToAnswer(

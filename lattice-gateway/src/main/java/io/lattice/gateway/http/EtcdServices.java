@@ -13,7 +13,8 @@ import io.lattice.proto.v3lockpb.LockGrpc;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The services of the client port by name, those included that answer Unimplemented.
+/// Lists the descriptors of the client port's gRPC services, including those that respond with
+/// Unimplemented.
 public final class EtcdServices {
     /// etcd's API, which the JSON gateway serves too.
     static final List<ServiceDescriptor> API =
@@ -27,7 +28,7 @@ public final class EtcdServices {
                     LockGrpc.getServiceDescriptor(),
                     ElectionGrpc.getServiceDescriptor());
 
-    /// etcd's API and gRPC's health service: what calls are counted of.
+    /// etcd's API and gRPC's health service. Call metrics are recorded for these services.
     public static final List<ServiceDescriptor> DESCRIPTORS =
             Stream.concat(API.stream(), Stream.of(HealthGrpc.getServiceDescriptor())).toList();
 

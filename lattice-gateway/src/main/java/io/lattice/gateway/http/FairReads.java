@@ -8,13 +8,14 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Keeps one HTTP/2 connection from occupying its event loop. A single read can bring thousands of calls,
-/// and even refusing them takes a second. This handler passes the frames on in slices, and lets the loop
-/// serve its other connections whenever this one has used [#TURN_NANOS]. A read with few frames is never
-/// held back.
+/// A netty handler that keeps one HTTP/2 connection from monopolizing its event loop. A single read
+/// can contain thousands of calls, and even refusing them takes a second. The handler passes frames
+/// on in slices, and yields the loop to other connections whenever this one has run for
+/// [#TURN_NANOS]. A read with few frames is never delayed.
 ///
-/// The connection reads nothing while frames wait here, so at most one read is buffered. Belongs to the
-/// connection's event loop, and sees the connection from its preface on.
+/// The connection does not read while frames are queued here, so at most one read is buffered. The
+/// handler is confined to the connection's event loop, and must see all bytes from the HTTP/2
+/// preface on.
 final class FairReads extends ChannelDuplexHandler {
     static final int SLICE_FRAMES = 16;
     static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -38,6 +39,8 @@ final class FairReads extends ChannelDuplexHandler {
     private int length;
     private int lengthBytes;
 
+    /// Creates the handler for one connection.
+    ///
     /// @param clock returns nanoseconds
     FairReads(LongSupplier clock) {
         this.clock = clock;
@@ -124,7 +127,8 @@ final class FairReads extends ChannelDuplexHandler {
         ctx.fireChannelReadComplete();
     }
 
-    /// The HTTP/2 handler asks for a read after each one when reads are not automatic.
+    /// Suppresses reads while paused. With auto-read off, the HTTP/2 handler requests another read
+    /// after each one.
     @Override
     public void read(ChannelHandlerContext ctx) {
         if (!paused) {

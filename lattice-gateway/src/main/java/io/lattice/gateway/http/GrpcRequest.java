@@ -6,12 +6,13 @@ import io.lattice.gateway.wire.PackedMessages;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/// Counts what grpc-java holds of a call whose request is still arriving: the head, and the frames
-/// of an incomplete message. It keeps a call's only message until the client ends the stream.
+/// Accounts for the memory that grpc-java holds for a call whose request is still arriving: the
+/// headers, and the frames of an incomplete message. For a call with a single request, grpc-java
+/// holds that message until the client ends the stream.
 ///
-/// Belongs to the connection's event loop.
+/// Confined to the connection's event loop.
 final class GrpcRequest {
-    /// The objects that hold one buffered frame.
+    /// The heap overhead of one buffered frame.
     private static final int FRAME_BYTES = 256;
 
     private final RequestMemory.Claim claim;
@@ -26,6 +27,8 @@ final class GrpcRequest {
     /// Bytes of the current message that are missing, once its prefix is complete.
     private long missingBytes;
 
+    /// Starts the accounting for a call.
+    ///
     /// @param streaming whether the client may send any number of messages
     GrpcRequest(RequestMemory.Claim claim, long headBytes, boolean streaming) {
         this.claim = claim;

@@ -25,8 +25,9 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// Uses what grpc-java keeps internal: how a connection of its listener is handed to its HTTP/2, or taken
-/// away from it. `ClientPortTest` fails if another version of grpc-java works differently.
+/// Wraps the grpc-java internals that let the client port serve several protocols. They hand an
+/// accepted connection to gRPC's HTTP/2 handler, or detach the connection from gRPC.
+/// `ClientPortTest` fails if another version of grpc-java behaves differently.
 final class GrpcTransport {
     private static final Method WRITE_QUEUE = internal(type("NettyServerHandler"), "getWriteQueue");
     private static final Method SCHEDULE_FLUSH =
@@ -34,9 +35,9 @@ final class GrpcTransport {
 
     private GrpcTransport() {}
 
-    /// Makes the listener give each new connection to a handler of ours first.
+    /// Makes the gRPC server pass each accepted connection to a custom handler first.
     ///
-    /// @param entrance makes that handler, given what [#toGrpc] needs later
+    /// @param entrance creates that handler from the gRPC handler that [#toGrpc] needs later
     static void install(
             NettyServerBuilder builder,
             boolean secured,
@@ -55,16 +56,17 @@ final class GrpcTransport {
 
                     @Override
                     public void close() {
-                        // Holds nothing.
+                        // There is nothing to release.
                     }
                 });
     }
 
-    /// Ends the entrance: puts gRPC's HTTP/2 into its place, and what the entrance has read goes there.
+    /// Replaces the initial handler with gRPC's HTTP/2 handler, which receives the bytes read so
+    /// far.
     ///
-    /// @param first stands before gRPC's HTTP/2, and sees all that it reads
-    /// @param session of TLS; null for plain text
-    /// @param control for the calls, see [StreamControl#OF_CALL]
+    /// @param first a handler to insert before gRPC's, which sees all inbound bytes
+    /// @param session the TLS session, or null for plaintext
+    /// @param control supplies each call's stream control, see [StreamControl#OF_CALL]
     static void toGrpc(
             ChannelHandlerContext entrance,
             ChannelHandler first,
@@ -91,12 +93,14 @@ final class GrpcTransport {
                         null,
                         InternalProtocolNegotiators.grpcNegotiationHandler(grpc))
                 .addAfter(entrance.name(), null, first);
-        // Before what was read: the event puts the HTTP/2 handler in, which has to be there for it.
+        // Fire the event first: it installs the HTTP/2 handler, which must be in place before the
+        // buffered bytes are passed on.
         entrance.fireUserEventTriggered(event);
         entrance.pipeline().remove(entrance.handler());
     }
 
-    /// Has a connection send what its calls have written. gRPC does so for a response that isn't a stream only when its call ends.
+    /// Flushes what the connection's calls have written. gRPC itself flushes a non-streaming
+    /// response only when its call ends.
     static void flush(Http2ConnectionHandler grpc) {
         try {
             SCHEDULE_FLUSH.invoke(WRITE_QUEUE.invoke(grpc));
@@ -123,13 +127,13 @@ final class GrpcTransport {
         }
     }
 
-    /// Takes a connection away from gRPC's HTTP/2 for good. Its listener still counts the connection as its own: at a
-    /// shutdown it closes it, and it writes commands of a kind that only gRPC knows.
+    /// Permanently detaches a connection from gRPC's HTTP/2 handler. The gRPC server still tracks
+    /// the connection: at shutdown it closes it and writes gRPC-internal commands to it.
     static void release(Channel channel) {
         InternalWriteBufferingAndExceptionHandlerUtils.writeBufferingAndRemove(channel);
     }
 
-    /// What services and interceptors may ask about a connection, whichever protocol it speaks.
+    /// Returns the connection attributes that services and interceptors can read, for any protocol.
     static Attributes attributes(Channel channel, @Nullable SSLSession session) {
         Attributes.Builder attributes =
                 Attributes.newBuilder()

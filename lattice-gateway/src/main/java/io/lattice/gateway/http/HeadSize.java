@@ -2,15 +2,17 @@ package io.lattice.gateway.http;
 
 import java.util.Map;
 
-/// Estimates the heap that the head of a request takes, beyond what a connection has for free.
+/// Estimates the heap that a request's headers use, and how much of it counts against the request
+/// memory limit. Each connection has a small allowance that is not counted.
 final class HeadSize {
-    /// The objects of one header line, apart from its text.
+    /// The heap overhead of one header line, excluding its text.
     private static final int LINE_BYTES = 128;
 
-    /// The objects of one HTTP/2 stream and its call.
+    /// The heap overhead of one HTTP/2 stream and its call.
     private static final int STREAM_BYTES = 3 << 10;
 
-    /// An ordinary head is not counted, so that health checks are answered whatever others hold.
+    /// Headers up to this size are not counted, so health checks succeed even when other requests
+    /// have used up the memory.
     private static final int FREE_BYTES = 4 << 10;
 
     private static final int FREE_STREAMS = 2;
@@ -27,14 +29,14 @@ final class HeadSize {
         return bytes;
     }
 
-    /// Returns what counts of the head of a connection's only request.
+    /// Returns the counted header bytes for a connection's only request.
     static long counted(long bytes) {
         return Math.max(0, bytes - FREE_BYTES);
     }
 
-    /// Returns what counts of the head of an HTTP/2 stream.
+    /// Returns the counted header bytes for an HTTP/2 stream.
     ///
-    /// @param streams that the connection has open
+    /// @param streams the number of open streams on the connection
     static long counted(long bytes, int streams) {
         return streams <= FREE_STREAMS ? counted(bytes) : STREAM_BYTES + bytes;
     }

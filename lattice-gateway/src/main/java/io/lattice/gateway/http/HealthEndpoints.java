@@ -15,30 +15,35 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// `/healthz`, `/readyz`, `/livez`, `/health` and `/version`: open to everybody, GET only, on the client port and, for probes
-/// without TLS, on that of the metrics. `/livez`, `/health` and `/version` are etcd's, of its
-/// `server/etcdserver/api/etcdhttp`; `/readyz` has Lattice's body.
+/// Serves the HTTP endpoints `/healthz`, `/readyz`, `/livez`, `/health` and `/version`. They need
+/// no authentication and accept only GET. They are available on the client port and, for probes
+/// without TLS, on the metrics port.
+///
+/// `/livez`, `/health` and `/version` behave as in etcd's `server/etcdserver/api/etcdhttp`.
+/// `/readyz` returns a Lattice-specific body.
 public final class HealthEndpoints {
     private static final HttpReply OK = HttpReply.text(HttpResponseStatus.OK, "ok\n");
 
     private final NodeHealth node;
     private final HealthChecks checks;
 
-    /// @param node answers for itself
+    /// Creates the endpoints for a node.
+    ///
+    /// @param node the node to report on
     public HealthEndpoints(NodeHealth node) {
         this.node = node;
         this.checks = new HealthChecks(node);
     }
 
-    /// What is counted here.
+    /// Returns the checks, which hold the result counts of these endpoints.
     public HealthChecks checks() {
         return checks;
     }
 
-    /// Answers a request if its path is one of these.
+    /// Serves a request if its path is one of these endpoints.
     ///
-    /// @param answer is given one, now or later, on any thread
-    /// @return whether it is
+    /// @param answer receives the response, possibly later and on any thread
+    /// @return whether the path is one of these endpoints
     public boolean serve(HttpMethod method, QueryStringDecoder target, Consumer<HttpReply> answer) {
         Runnable endpoint = endpoint(target, answer);
         if (endpoint == null) {
@@ -64,7 +69,7 @@ public final class HealthEndpoints {
         };
     }
 
-    /// A check by itself: `/readyz/linearizable_read`.
+    /// Returns the handler for a single check, such as `/readyz/linearizable_read`, or null.
     private @Nullable Runnable single(QueryStringDecoder target, Consumer<HttpReply> answer) {
         for (Probe probe : Probe.values()) {
             for (Check check : probe.checks()) {
@@ -83,7 +88,7 @@ public final class HealthEndpoints {
                 .toList();
     }
 
-    /// Answers as etcd does.
+    /// Runs checks and responds in etcd's format.
     private void check(
             Probe probe,
             List<Check> wanted,
@@ -131,15 +136,16 @@ public final class HealthEndpoints {
         }
     }
 
-    /// @param reason why the node isn't healthy; empty if it is
+    /// Builds and counts a response of `/health`.
+    ///
+    /// @param reason why the node is unhealthy; empty if it is healthy
     private HttpReply health(String reason) {
         boolean healthy = reason.isEmpty();
         checks.countHealth(healthy);
         JsonObject body = new JsonObject();
         body.addProperty("health", Boolean.toString(healthy));
         body.addProperty("reason", reason);
-        // etcd names no type for it, and its HTTP library calls it text; errors end with a line
-        // break.
+        // etcd sets no content type, so Go's HTTP library reports text. Errors end with a newline.
         return healthy
                 ? HttpReply.text(HttpResponseStatus.OK, body.toString())
                 : HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, body + "\n");
@@ -164,8 +170,8 @@ public final class HealthEndpoints {
                 });
     }
 
-    /// What a check that wasn't made would tell isn't among them. While the alarm CORRUPT stands, reads are served by all members but
-    /// those that it names.
+    /// Returns the readiness conditions, omitting those whose check was excluded. During a CORRUPT
+    /// alarm, all members except those that the alarm names still serve reads.
     private Map<String, Boolean> conditions(
             NodeHealth.Readiness readiness, Map<Check, String> ended) {
         Map<String, Boolean> conditions = new LinkedHashMap<>();

@@ -25,15 +25,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A stream of HTTP/2 with a request for the port's endpoints. A stream that misbehaves is reset, and others of its connection
-/// stay. Belongs to the connection's event loop.
+/// Handles one HTTP/2 stream that carries a non-gRPC request, such as a JSON gateway call or a
+/// health check. A misbehaving stream is reset without affecting the connection's other streams.
+/// Confined to the connection's event loop.
 ///
-/// Of a call's body, no more is kept here than HTTP/2's window for the stream. The body of any other
-/// request is discarded. The head counts against the [RequestMemory] while the stream is open.
+/// At most one flow-control window of a JSON call's body is buffered here. The body of any other
+/// request is discarded. The headers count against the [RequestMemory] while the stream is open.
 final class Http2Request implements HttpStream {
     private static final Logger LOG = LoggerFactory.getLogger(Http2Request.class);
 
-    /// Of the answer, on their way: beyond it the client doesn't take data. The same as gRPC's.
+    /// The number of unsent response bytes at which the stream stops being writable. The same as in
+    /// gRPC.
     private static final int UNSENT_BYTES_MAX = 32 << 10;
 
     private final Http2Requests requests;
@@ -52,13 +54,13 @@ final class Http2Request implements HttpStream {
     private boolean inPieces;
     private boolean asked;
 
-    /// The client has sent everything.
+    /// Whether the client has sent the whole request.
     private boolean complete;
 
-    /// The exchange has been told of that.
+    /// Whether the exchange has been notified of the end of the body.
     private boolean endTold;
 
-    /// Was answered and never became an exchange.
+    /// Whether the request was refused before an exchange was created.
     private boolean refused;
 
     private boolean gone;
@@ -66,7 +68,9 @@ final class Http2Request implements HttpStream {
     /// Changed on the event loop only.
     private volatile int unsentBytes;
 
-    /// @throws IllegalArgumentException if the head isn't one that HTTP/1.1 could have
+    /// Creates the handler for a stream.
+    ///
+    /// @throws IllegalArgumentException if the headers cannot be converted to an HTTP/1.1 request
     Http2Request(
             Http2Requests requests,
             ChannelHandlerContext ctx,
@@ -121,7 +125,7 @@ final class Http2Request implements HttpStream {
         return unsentBytes < UNSENT_BYTES_MAX;
     }
 
-    /// The head is there.
+    /// Starts handling the request once its headers have arrived.
     void begin(boolean end) {
         complete = end;
         if (!claimMemory()) {
@@ -156,9 +160,10 @@ final class Http2Request implements HttpStream {
         }
     }
 
-    /// Takes what comes of the body.
+    /// Handles a DATA frame of the body.
     ///
-    /// @return how many of the bytes were taken; the others count against the stream's window until they are
+    /// @return the number of bytes consumed; the rest count against the stream's window until they
+    ///     are consumed
     int data(ByteBuf data, boolean end) {
         int length = data.readableBytes();
         complete = end;
@@ -179,8 +184,8 @@ final class Http2Request implements HttpStream {
         return length;
     }
 
-    /// Claims memory for what is kept, or resets the stream and returns false. A response would keep
-    /// the stream open for as long as the client does not read it.
+    /// Claims memory for the buffered data, or resets the stream and returns false. An error
+    /// response would keep the stream open for as long as the client does not read it.
     private boolean claimMemory() {
         Status full = gone ? null : memory.resize(headBytes + body.size());
         if (full != null) {
@@ -219,7 +224,7 @@ final class Http2Request implements HttpStream {
         passEnd();
     }
 
-    /// Gives the stream's window back.
+    /// Returns consumed bytes to the stream's flow-control window.
     private void taken(int bytes) {
         if (gone) {
             return;
@@ -234,7 +239,7 @@ final class Http2Request implements HttpStream {
         }
     }
 
-    /// The client sends nothing further.
+    /// Handles the end of the request body.
     void bodyEnd() {
         complete = true;
         deadline.clear();
@@ -272,7 +277,7 @@ final class Http2Request implements HttpStream {
         }
     }
 
-    /// Answers something that never became a request; what else comes of it is thrown away.
+    /// Responds with an error before an exchange exists, and discards the rest of the request.
     private void refuse(HttpReply reply) {
         deadline.clear();
         refused = true;
@@ -321,7 +326,7 @@ final class Http2Request implements HttpStream {
         return watched(written);
     }
 
-    /// A write fails when the stream has gone, which it is told of by itself.
+    /// Logs a failed write. Writes fail when the stream has closed, which is reported separately.
     private ChannelFuture watched(ChannelFuture written) {
         written.addListener(done -> {
             if (!done.isSuccess()) {
@@ -374,7 +379,8 @@ final class Http2Request implements HttpStream {
         reset(Http2Error.INTERNAL_ERROR);
     }
 
-    /// The answer is complete: a client that still sends is told that nobody needs it.
+    /// Flushes the completed response. If the client is still sending, resets the stream with
+    /// NO_ERROR to stop it.
     private void finish(ChannelFuture last) {
         last.addListener(written -> {
             if (!complete) {
@@ -384,7 +390,7 @@ final class Http2Request implements HttpStream {
         requests.http2().flush(ctx);
     }
 
-    /// The stream has ended, however that came.
+    /// Releases all resources when the stream has closed, for whatever reason.
     void closed() {
         gone = true;
         deadline.clear();

@@ -28,11 +28,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Stands between a connection's HTTP/2 and gRPC: as in etcd, a request whose content type isn't gRPC's is for the port's
-/// endpoints, and one connection may have both kinds. Everything of the connection itself (head sizes, streams, resets, floods,
-/// pings, idleness, shutdown) is gRPC's, so that its limits hold for all streams.
+/// An HTTP/2 frame listener that separates gRPC calls from other requests on one connection. As in
+/// etcd, a request without gRPC's content type goes to the HTTP endpoints, and a connection may
+/// carry both kinds.
 ///
-/// Belongs to the connection's event loop.
+/// gRPC still manages the connection itself (header sizes, streams, resets, floods, pings, idleness
+/// and shutdown), so its limits apply to all streams. Confined to the connection's event loop.
 final class Http2Requests extends Http2FrameListenerDecorator {
     private static final Logger LOG = LoggerFactory.getLogger(Http2Requests.class);
     private static final AsciiString GRPC = AsciiString.cached("application/grpc");
@@ -44,15 +45,15 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     private final Http2ConnectionHandler http2;
     private final @Nullable SSLSession session;
 
-    /// Those of the endpoints; of gRPC's streams none.
+    /// The open non-gRPC requests, by stream ID.
     private final IntObjectMap<Http2Request> open = new IntObjectHashMap<>(4);
 
-    /// The calls of gRPC whose clients are still sending.
+    /// The gRPC calls whose clients are still sending.
     private final IntObjectMap<GrpcRequest> arriving = new IntObjectHashMap<>(4);
 
     private @Nullable Attributes attributes;
 
-    /// Of the stream whose call gRPC is just beginning; null in between.
+    /// The context of the stream whose call gRPC is currently starting, or null.
     private @Nullable ChannelHandlerContext beginningContext;
 
     private int beginningStream;
@@ -68,7 +69,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         this.session = session;
     }
 
-    /// Puts it before gRPC, on a connection that hasn't begun.
+    /// Installs the listener in front of gRPC's, on a connection that has not started.
     static Http2Requests install(
             ClientPort.Connections port,
             Http2ConnectionHandler http2,
@@ -88,7 +89,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         return http2;
     }
 
-    /// What the filters made of the connection, asked when its first request comes.
+    /// Returns the connection's attributes. The transport filters compute them at the first
+    /// request.
     Attributes attributes(ChannelHandlerContext ctx) {
         Attributes known = attributes;
         if (known == null) {
@@ -100,12 +102,12 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         return known;
     }
 
-    /// Returns the memory that the head of a new stream has to claim.
+    /// Returns the memory that the headers of a starting stream have to claim.
     long countedBytes(Http2Headers head) {
         return HeadSize.counted(HeadSize.of(head), http2.connection().numActiveStreams());
     }
 
-    /// The first frame of a connection.
+    /// Handles a SETTINGS frame, which is the first frame of a connection.
     @Override
     public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
             throws Http2Exception {
@@ -168,7 +170,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         request.begin(endStream);
     }
 
-    /// The control of the call that is just beginning, for the service that takes it in.
+    /// Returns the stream control of the call that is currently starting, for use by its service.
     StreamControl controlOfCall() {
         ChannelHandlerContext ctx = beginningContext;
         if (ctx == null) {
@@ -177,7 +179,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         return new CallControl(http2, ctx, beginningStream);
     }
 
-    /// A stream of gRPC.
+    /// The [StreamControl] of an HTTP/2 stream that grpc-java serves.
     record CallControl(Http2ConnectionHandler http2, ChannelHandlerContext ctx, int stream)
             implements StreamControl {
         @Override
@@ -240,7 +242,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         }
     }
 
-    /// Claims memory for the head of a call of gRPC, or refuses the call and returns false.
+    /// Claims memory for the headers of a gRPC call, or refuses the call and returns false.
     private boolean admit(ChannelHandlerContext ctx, int streamId, Http2Headers head) {
         CharSequence named = head.get(TENANT);
         GrpcRequest call =
@@ -265,9 +267,10 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         }
     }
 
-    /// Ends a call of gRPC and closes its stream at once, which frees what gRPC holds of it.
+    /// Ends a gRPC call and closes its stream at once, which frees the memory that gRPC holds for
+    /// it.
     ///
-    /// @param status whose description is ASCII and has no percent sign
+    /// @param status the status to send; its description must be ASCII without a percent sign
     private void refuse(ChannelHandlerContext ctx, int streamId, Status status) {
         Http2Stream stream = http2.connection().stream(streamId);
         Http2Error error = Http2Error.ENHANCE_YOUR_CALM;

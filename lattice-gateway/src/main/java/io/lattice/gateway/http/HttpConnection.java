@@ -33,50 +33,52 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A connection that speaks HTTP/1.1: hands requests to the port's endpoints, one at a time and each
-/// within its time and size, and writes their responses. A call gets its request with the head, and
-/// each piece of the body when it asks. The body of any other request is discarded.
+/// Handles one HTTP/1.1 connection. It passes requests to the HTTP endpoints one at a time,
+/// enforces their time and size limits, and writes the responses. A JSON gateway call is dispatched
+/// as soon as its headers arrive and receives each piece of the body on demand. The body of any
+/// other request is discarded.
 ///
-/// Belongs to the connection's event loop. While an answer is under way at most one piece of the next request is read, which is
-/// enough to see the client go.
+/// Confined to the connection's event loop. While a response is in flight, at most one piece of the
+/// next request is read, which is enough to detect a disconnect.
 final class HttpConnection extends TakenConnection {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
 
-    /// For the head of the current request.
+    /// The memory claimed for the headers of the current request.
     private final RequestMemory.Claim memory;
 
-    /// The size of a head that is still arriving.
+    /// The size of the headers that are still arriving.
     private long headBytes;
 
-    /// Whether the codec is waiting for the rest of a head, or for the next one.
+    /// Whether the codec is waiting for the rest of a request's headers, or for the next request.
     private boolean inHead = true;
 
     private long discardedBytes;
 
-    /// Read, and not looked at yet.
+    /// Objects that have been decoded but not processed yet.
     private final Queue<HttpObject> ahead = new ArrayDeque<>();
 
     private @Nullable HttpRequest head;
     private @Nullable HttpExchange exchange;
     private final Deadline deadline = new Deadline();
 
-    /// In which the client's request came, and its answer goes.
+    /// The HTTP version of the current request, which its response uses too.
     private HttpVersion version = HttpVersion.HTTP_1_1;
 
     private boolean keepAlive;
     private boolean idle;
     private boolean closing;
 
-    /// A task that takes the next of what was read is under way.
+    /// Whether a task to process the next queued object is scheduled.
     private boolean taking;
 
-    /// Something that never became a request was answered: the rest of it is thrown away.
+    /// Whether a request was refused before dispatch. All further input is discarded.
     private boolean refused;
 
-    /// The client doesn't take its answers: the next request waits.
+    /// Whether the next request is waiting because the client is not reading its responses.
     private boolean stalled;
 
-    /// The body of a request that is answered from its head on isn't complete. Without an exchange the rest is thrown away.
+    /// Whether the body of an already dispatched request is still arriving. If its exchange has
+    /// ended, the rest is discarded.
     private boolean inPieces;
 
     /// The exchange has asked for a piece.
@@ -87,14 +89,15 @@ final class HttpConnection extends TakenConnection {
         this.memory = RequestMemory.claim(attributes, null);
     }
 
-    /// Ends the entrance: puts HTTP/1.1 into its place, and what the entrance has read goes there.
+    /// Replaces the initial handler with the HTTP/1.1 handlers, which receive the bytes read so
+    /// far.
     static void install(
             ChannelHandlerContext entrance,
             ClientPort.Connections port,
             @Nullable SSLSession session) {
         Channel channel = entrance.channel();
         GrpcTransport.release(channel);
-        // Before the handlers are there: they ask for each piece.
+        // Turn auto-read off before adding the handlers, which request each read themselves.
         channel.config().setAutoRead(false);
         HttpConnection connection =
                 new HttpConnection(
@@ -119,18 +122,18 @@ final class HttpConnection extends TakenConnection {
         connection.read();
     }
 
-    /// Has the channel read once more; asking twice asks once.
+    /// Requests one more read. Repeated requests before that read have no further effect.
     private void read() {
         ctx().read();
     }
 
-    /// Goes on with what was read already, or reads.
+    /// Processes the next queued object, or reads if there is none.
     private void readOn() {
         if (ahead.isEmpty()) {
             read();
         } else if (!taking) {
             taking = true;
-            // Later: a client that sends many requests at once must not deepen the stack.
+            // Use a task, so that many pipelined requests cannot overflow the stack.
             loop().execute(this::takeAhead);
         }
     }
@@ -262,7 +265,7 @@ final class HttpConnection extends TakenConnection {
         }
     }
 
-    /// Claims memory for a head, or refuses the request and returns false.
+    /// Claims memory for request headers, or refuses the request and returns false.
     private boolean claim(long bytes) {
         Status full = channel().isActive() ? memory.resize(HeadSize.counted(bytes)) : null;
         if (full != null) {
@@ -278,7 +281,7 @@ final class HttpConnection extends TakenConnection {
         }
     }
 
-    /// A piece of the body of a request that is answered already.
+    /// Passes a piece of the body to a request that has already been dispatched.
     private void pass(HttpContent content) {
         HttpExchange current = exchange;
         boolean last = content instanceof LastHttpContent;
@@ -301,7 +304,7 @@ final class HttpConnection extends TakenConnection {
         if (last) {
             current.watcher().bodyEnd();
             if (current == exchange && ahead.isEmpty()) {
-                // So that the client's going away shows.
+                // Keep reading to detect a disconnect.
                 read();
             }
         } else if (asked) {
@@ -317,8 +320,9 @@ final class HttpConnection extends TakenConnection {
         }
     }
 
-    /// Answers something that never became a request. The client is to close: closing at once would reset a connection whose
-    /// client still sends, and could take the answer away from it.
+    /// Responds with an error to a request that was not dispatched, and waits for the client to
+    /// close. Closing at once would reset the connection if the client is still sending, and the
+    /// client could lose the response.
     private void refuse(HttpReply reply) {
         head = null;
         closing = true;
@@ -346,7 +350,7 @@ final class HttpConnection extends TakenConnection {
         }
         exchange = begun;
         if (ahead.isEmpty()) {
-            // So that the client's going away shows.
+            // Keep reading to detect a disconnect.
             read();
         }
         port().endpoints().serve(begun);
@@ -362,7 +366,7 @@ final class HttpConnection extends TakenConnection {
             refuse(refusal);
             return;
         }
-        // Nothing may come before the answer.
+        // The client must not send anything before the handshake response.
         dropAhead();
         ctx().pipeline().remove(FirstBytes.class);
         WebSocketStream.install(ctx(), port(), attributes(), request);
@@ -395,7 +399,7 @@ final class HttpConnection extends TakenConnection {
         answered.extraHeaders().forEach(response.headers()::set);
         boolean chunked = version.isKeepAliveDefault();
         HttpUtil.setTransferEncodingChunked(response, chunked);
-        // HTTP/1.0 has no chunks: the end of the connection is that of the body.
+        // HTTP/1.0 has no chunked encoding, so closing the connection ends the body.
         keepAlive &= chunked;
         HttpUtil.setKeepAlive(response, stays());
         var _ = ctx().write(response);
@@ -431,7 +435,7 @@ final class HttpConnection extends TakenConnection {
     private void next() {
         exchange = null;
         if (inPieces) {
-            // What the client still sends isn't a request.
+            // The client is still sending the body, which must be discarded.
             closeAfter(port().limits().handshake());
             readOn();
             return;
@@ -439,7 +443,7 @@ final class HttpConnection extends TakenConnection {
         ready();
     }
 
-    /// For the next request.
+    /// Prepares for the next request, or closes the connection if it is not kept alive.
     private void ready() {
         if (!stays()) {
             closing = true;
@@ -484,7 +488,8 @@ final class HttpConnection extends TakenConnection {
         return exchange != null;
     }
 
-    /// Before the codec, which shows a request only when its head is complete: a head that has begun has to end in time.
+    /// A handler in front of the codec that applies the timeout and memory limit to incomplete
+    /// request headers. The codec emits a request only when its headers are complete.
     private final class FirstBytes extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -497,12 +502,12 @@ final class HttpConnection extends TakenConnection {
                 read();
                 return;
             }
-            // The codec keeps a head both as bytes and as text.
+            // The codec keeps the headers both as bytes and as text.
             long size = message instanceof ByteBuf bytes && inHead ? 2L * bytes.readableBytes() : 0;
             headBytes += size;
             ctx.fireChannelRead(message);
             if (headBytes > 0 && exchange == null && !refused && !claim(headBytes)) {
-                // The codec would keep what it has.
+                // Close the connection, or the codec would keep its buffered bytes.
                 var _ = ctx().close();
             }
         }

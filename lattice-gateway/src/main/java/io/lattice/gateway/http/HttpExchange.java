@@ -11,15 +11,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One request of HTTP, and its answer: either one [#reply], or [#begin], any number of [#chunk] and [#end]. The
-/// body of a call comes in pieces, one for each [#more].
+/// One HTTP request and its response, independent of the HTTP version. The response is either a
+/// single [#reply], or [#begin] followed by any number of [#chunk] calls and [#end]. The body of a
+/// JSON gateway call is delivered in pieces, one for each [#more].
 ///
-/// Answers may come from any thread, one after the other; what comes after the client has gone is dropped. The rest belongs to
-/// the connection's event loop.
+/// The response methods may be called from any thread, but not concurrently. Output is dropped once
+/// the client has disconnected. Everything else is confined to the connection's event loop.
 final class HttpExchange {
     private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
 
-    /// The control character that doesn't stand with the others.
+    /// The only ASCII control character above the space.
     private static final char DELETE = 0x7F;
 
     private final HttpStream stream;
@@ -29,27 +30,31 @@ final class HttpExchange {
     private Map<String, String> extraHeaders = Map.of();
     private Watcher watcher = new Watcher() {};
 
-    /// Parts of the answer that wait in the loop's queue: a further one may not overtake them.
+    /// The number of response parts in the event loop's queue. Later parts must not overtake them.
     private final AtomicInteger queued = new AtomicInteger();
 
-    /// Told about the client while the answer is under way, on the event loop.
+    /// Receives the events of an exchange while its response is in flight. Called on the event
+    /// loop.
     interface Watcher {
-        /// The client takes data again.
+        /// Called when the response is writable again.
         default void writable() {}
 
-        /// A piece of the body that was asked for. It is valid during the call.
+        /// Delivers a requested piece of the body. The buffer is valid only during this call.
         default void piece(ByteBuf piece) {}
 
-        /// The body is complete. Comes unasked, and not while there are pieces left.
+        /// Called after the last piece of the body has been delivered. It does not have to be
+        /// requested.
         default void bodyEnd() {}
 
-        /// The answer has ended and left, or could not leave.
+        /// Called when the complete response has been written, or writing it has failed.
         default void left() {}
 
-        /// The client has gone before the end of the answer.
+        /// Called when the client disconnects before the response is complete.
         default void gone() {}
     }
 
+    /// Creates the exchange for a request.
+    ///
     /// @throws IllegalArgumentException as [#target]
     HttpExchange(HttpStream stream, HttpMethod method, String uri, HttpHeaders headers) {
         this.stream = stream;
@@ -58,9 +63,9 @@ final class HttpExchange {
         this.headers = headers;
     }
 
-    /// Path and query of a request.
+    /// Parses the path and query of a request.
     ///
-    /// @throws IllegalArgumentException if they have a broken escape or a control character
+    /// @throws IllegalArgumentException if they contain a malformed escape or a control character
     static QueryStringDecoder target(String uri) {
         if (uri.chars().anyMatch(c -> c < ' ' || c == DELETE)) {
             throw new IllegalArgumentException("a control character in the request's target");
@@ -80,12 +85,12 @@ final class HttpExchange {
         return method;
     }
 
-    /// Decoded, without the query.
+    /// Returns the decoded path, without the query.
     String path() {
         return target.path();
     }
 
-    /// Path and query.
+    /// Returns the path and query.
     QueryStringDecoder target() {
         return target;
     }
@@ -94,12 +99,12 @@ final class HttpExchange {
         return headers;
     }
 
-    /// Gives the answer headers besides its own, before it begins.
+    /// Sets additional response headers. Must be called before the response begins.
     void addToAnswer(Map<String, String> headers) {
         extraHeaders = headers;
     }
 
-    /// By names in lower case.
+    /// Returns the additional response headers, keyed by lowercase name.
     Map<String, String> extraHeaders() {
         return extraHeaders;
     }
@@ -133,19 +138,22 @@ final class HttpExchange {
         run(() -> stream.end(this), false);
     }
 
-    /// Whether the client takes data, and has been sent what there was. For any thread; the watcher is told when it becomes true.
+    /// Returns whether the stream is writable and no response part is queued. May be called from
+    /// any thread. The watcher is notified when the result becomes true.
     boolean isWritable() {
         return queued.get() == 0 && stream.isWritable();
     }
 
-    /// Drops what hasn't left of the answer: it can't be completed, or the client doesn't take it.
+    /// Aborts the response and discards its unsent data. Used when the response cannot be completed
+    /// or the client does not read it.
     void breakOff() {
         run(() -> stream.breakOff(this), false);
     }
 
-    /// Through the loop's queue when outside of it, or behind what is there already.
+    /// Runs a write directly if this is the event loop and nothing is queued, and queues it
+    /// otherwise.
     ///
-    /// @param goesOn whether more is to come, so that the watcher wants to know when this is written
+    /// @param goesOn whether more parts follow, so that the watcher must be notified after this one
     private void run(Runnable part, boolean goesOn) {
         if (queued.get() == 0 && stream.loop().inEventLoop()) {
             part.run();

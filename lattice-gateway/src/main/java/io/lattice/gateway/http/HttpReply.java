@@ -11,9 +11,9 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// A whole answer of HTTP.
+/// A complete, non-streaming HTTP response.
 ///
-/// @param further headers that other answers don't have, by names in lower case
+/// @param further headers in addition to the standard ones, keyed by lowercase name
 public record HttpReply(
         HttpResponseStatus status,
         String contentType,
@@ -34,7 +34,7 @@ public record HttpReply(
         return new HttpReply(status, contentType, Map.of(), ByteString.copyFromUtf8(text));
     }
 
-    /// To what isn't a request.
+    /// Returns the response to a request that cannot be parsed.
     static HttpReply unreadable(Throwable cause) {
         return switch (cause) {
             case TooLongHttpLineException _ ->
@@ -47,7 +47,7 @@ public record HttpReply(
         };
     }
 
-    /// What etcd's endpoints answer to anything but GET.
+    /// Returns the response of etcd's endpoints to any method other than GET.
     static HttpReply methodNotAllowed() {
         return new HttpReply(
                 HttpResponseStatus.METHOD_NOT_ALLOWED,
@@ -56,7 +56,7 @@ public record HttpReply(
                 ByteString.copyFromUtf8("Method Not Allowed\n"));
     }
 
-    /// The same request is to be made elsewhere.
+    /// Returns a 307 redirect, which makes the client repeat the request at another location.
     static HttpReply redirect(String location) {
         return new HttpReply(
                 HttpResponseStatus.TEMPORARY_REDIRECT,
@@ -65,7 +65,8 @@ public record HttpReply(
                 ByteString.EMPTY);
     }
 
-    /// What every answer of the client port has, by names in lower case, as HTTP/2 wants them.
+    /// Returns the headers of every response on the client port. Names are lowercase, as HTTP/2
+    /// requires.
     static Map<String, String> headers(String contentType) {
         return Map.of("content-type", contentType, "x-content-type-options", "nosniff");
     }

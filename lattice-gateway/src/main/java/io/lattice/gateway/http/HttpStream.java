@@ -4,18 +4,19 @@ import io.grpc.Attributes;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
-/// What an exchange needs of the protocol that it came by: a connection of HTTP/1.1, which has one exchange at a time, or a
-/// stream of HTTP/2. Used on the event loop, but for [#isWritable]. Answers to an exchange that isn't there any more are
-/// dropped.
+/// The transport of an [HttpExchange]: an HTTP/1.1 connection, which carries one exchange at a
+/// time, an HTTP/2 stream, or a WebSocket. All methods except [#isWritable] are used on the event
+/// loop. Output for an exchange that has already ended is dropped.
 interface HttpStream {
     EventLoop loop();
 
     Limits limits();
 
-    /// Addresses and TLS session, as gRPC's calls have them.
+    /// Returns the addresses and the TLS session, under the same keys as for gRPC calls.
     Attributes attributes();
 
-    /// Whether the client takes data. For any thread.
+    /// Returns whether more data can be written without backpressure. May be called from any
+    /// thread.
     boolean isWritable();
 
     void reply(HttpExchange answered, HttpReply reply);
@@ -26,9 +27,10 @@ interface HttpStream {
 
     void end(HttpExchange answered);
 
-    /// Drops what hasn't left of an answer, so that the client sees that it isn't complete.
+    /// Aborts a response and discards its unsent data, so that the client sees it as incomplete.
     void breakOff(HttpExchange answered);
 
-    /// Has the watcher of an exchange whose body comes in pieces given the next one, once it is there.
+    /// Requests the next piece of the body, which is passed to the exchange's watcher when it
+    /// arrives.
     void more(HttpExchange asking);
 }

@@ -32,26 +32,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A call of the JSON gateway, as its service and the interceptors before it see it. It begins with
-/// the head of its request, so that an interceptor can refuse it before any of the body is read.
+/// Adapts a JSON gateway request to a gRPC [ServerCall] for the interceptors and the service. The
+/// call starts when the request headers arrive, so an interceptor can refuse it before any of the
+/// body is read.
 ///
-/// A call with one request parses it when the body is complete. In a stream, requests follow each
-/// other in the body: each is delivered at once if the service wants it, and no more of the body is
-/// read while one waits. Buffered bytes count against the [RequestMemory]. A large request is parsed
-/// on another thread, because the event loop also serves other clients.
+/// A call with a single request parses it when the body is complete. In a streaming call the body
+/// is a sequence of requests. Each is delivered as soon as the service asks for it, and no more of
+/// the body is read while one is waiting. Buffered bytes count against the [RequestMemory]. A large
+/// request is parsed on another thread, because the event loop also serves other clients.
 ///
-/// A request that can't be read ends the call with an error, unlike etcd's gateway, which then only tells the service that there
-/// are no more, and leaves the client waiting. So does one that has begun, or the first one, and isn't complete in time.
+/// A request that cannot be parsed ends the call with an error. etcd's gateway differs: it only
+/// half-closes the call and leaves the client waiting. The call also fails if the first request, or
+/// a later one that has started to arrive, is not complete in time.
 ///
-/// Services answer from any thread; the listener is told on the connection's event loop only.
+/// Services may respond from any thread. The listener is notified only on the connection's event
+/// loop.
 ///
-/// @param <Q> request
-/// @param <A> response
+/// @param <Q> the request type
+/// @param <A> the response type
 final class JsonCall<Q, A> extends ServerCall<Q, A> {
     private static final Logger LOG = LoggerFactory.getLogger(JsonCall.class);
     private static final ByteString EMPTY_REQUEST = ByteString.copyFromUtf8("{}");
 
-    /// A body of this size claims no memory, so that small calls go on whatever others hold.
+    /// A body up to this size claims no memory, so small calls succeed even when other requests
+    /// have used it up.
     private static final int UNCLAIMED_BYTES_MAX = 4 << 10;
 
     /// Parsing this much takes a few milliseconds at worst.
@@ -66,13 +70,13 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     private final Attributes attributes;
     private final AtomicBoolean traced = new AtomicBoolean();
 
-    // Of the event loop.
+    // Confined to the event loop.
     private ServerCall.@Nullable Listener<Q> listener;
     private final JsonValues values = new JsonValues();
     private final RequestMemory.Claim memory;
     private final @Nullable String namedTenant;
 
-    /// Read, and not told yet.
+    /// A request that has been parsed but not delivered yet.
     private @Nullable Q next;
 
     /// Whether another thread is to parse the next request.
@@ -84,10 +88,11 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     /// The size of the JSON of the next request.
     private int nextBytes;
 
-    /// When the request of a stream that has begun must be complete. The transport times other bodies.
+    /// The deadline for completing the current request of a stream. The transport times other
+    /// bodies.
     private final Deadline deadline = new Deadline();
 
-    /// When the client wants no answer any more.
+    /// The call's deadline, from the client's `grpc-timeout` header.
     private final Deadline timeout = new Deadline();
 
     private int wanted;
@@ -96,15 +101,15 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     private boolean halfClosed;
     private boolean ended;
 
-    /// The listener knows how the call ended.
+    /// Whether the listener has been notified of the end of the call.
     private boolean told;
 
-    /// Guards what follows: a service answers, or the event loop refuses what the client sends.
+    /// Guards the following fields. Both the service and the event loop can end the call.
     private final Object answering = new Object();
 
     private @Nullable String only;
 
-    /// The one answer is sent part by part.
+    /// Whether the single response is sent incrementally.
     private boolean inParts;
 
     private boolean begun;
@@ -134,7 +139,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         this.memory = RequestMemory.claim(attributes, namedTenant);
     }
 
-    /// The answer and the client's going away may come at once, from two threads.
+    /// Reports the end of the call once. The response and a disconnect can race on two threads.
     private void traceEnd(Status status) {
         if (traced.compareAndSet(false, true)) {
             tracer.streamClosed(status);
@@ -176,7 +181,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         call.tell();
     }
 
-    /// Hands on as many requests as the service wants, then that there are no more, or asks for more.
+    /// Delivers as many requests as the service has asked for. Then half-closes the call if the
+    /// body has ended, or asks for more of the body.
     private void tell() {
         ServerCall.Listener<Q> told = listener;
         if (told == null || telling) {
@@ -211,7 +217,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// Whether anything that the client sends is still of use.
+    /// Returns whether the call still accepts input from the client.
     private boolean isOpen() {
         synchronized (answering) {
             return !ended && !closed;
@@ -307,8 +313,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         return tenants == null ? null : tenants.apply(namedTenant);
     }
 
-    /// Counts JSON that did not become part of a message, such as unknown fields, against the
-    /// tenant's rate of bytes. The message itself is counted as one of gRPC is.
+    /// Charges JSON that did not become part of a message, such as unknown fields, to the tenant's
+    /// byte rate. The message itself is charged like a gRPC message.
     private void meterExcess(long bytes) {
         Tenant tenant = bytes > UNCLAIMED_BYTES_MAX ? tenant() : null;
         if (tenant != null) {
@@ -316,7 +322,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// As in etcd, the first object of the body counts, and an empty body is an empty request.
+    /// Returns the request of a single-request call. As in etcd, only the first object in the body
+    /// is used, and an empty body is an empty request.
     private @Nullable ByteString onlyValue() {
         if (!first || !values.isComplete()) {
             return null;
@@ -342,7 +349,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                 Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"));
     }
 
-    /// Ends the call because of what the client sends or doesn't.
+    /// Ends the call because the client's input is invalid, too large or too slow.
     private void refuse(HttpResponseStatus http, Status status) {
         cancelled = true;
         finish(http, status, !halfClosed);
@@ -357,7 +364,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// Wants nothing more of the client.
+    /// Stops reading from the client and releases the buffered input.
     private void stop() {
         deadline.clear();
         timeout.clear();
@@ -378,7 +385,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // The gateway passes on none.
+        // The JSON gateway does not forward response metadata.
     }
 
     @Override
@@ -429,11 +436,13 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     @Override
     public void close(Status status, Metadata trailers) {
         finish(JsonStatus.http(status.getCode()), status, false);
-        // Later: the caller is in the middle of something.
+        // Deferred, because the caller may be in the middle of a listener callback.
         later(this::stop);
     }
 
-    /// @param refused whether the request was refused before the service had all of it
+    /// Completes the HTTP response with the call's status.
+    ///
+    /// @param refused whether the request was refused before the service had received all of it
     private void finish(HttpResponseStatus http, Status status, boolean refused) {
         synchronized (answering) {
             if (closed) {
@@ -442,7 +451,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             closed = true;
             traceEnd(status);
             if (begun && !status.isOk() && (inParts || !exchange.isWritable())) {
-                // The client must not take the answer for whole, or takes nothing more.
+                // Abort: a partial response must not look complete, or the client is not reading.
                 exchange.breakOff();
                 return;
             }
@@ -512,7 +521,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     private final class Control implements StreamControl {
         @Override
         public void flush() {
-            // Everything leaves at once.
+            // Every write is flushed at once.
         }
 
         @Override
@@ -525,7 +534,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /// What a write of ours can cause at once is told later: then no lock is held.
+    /// Receives the HTTP exchange's events for this call. Events that a write can trigger
+    /// synchronously are deferred, so that the listener runs with no lock held.
     private final class Client implements HttpExchange.Watcher {
         @Override
         public void writable() {

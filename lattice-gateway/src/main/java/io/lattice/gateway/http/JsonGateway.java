@@ -21,13 +21,14 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// etcd's JSON gateway: the paths that the google.api.http annotations of the wire definitions give to methods, with etcd's
-/// conventions (names as in the definitions, unknown fields ignored, an empty body is an empty message). Calls go to the
-/// services directly.
+/// Implements etcd's JSON gateway, which exposes the gRPC API as JSON over HTTP. The paths come
+/// from the `google.api.http` annotations in the `.proto` files. It follows etcd's conventions:
+/// field names are those of the `.proto` files, unknown fields are ignored, and an empty body is an
+/// empty message. Calls invoke the services in-process.
 final class JsonGateway {
     private static final String PREFIX = "/v3/";
 
-    /// Where the paths were in an early etcd.
+    /// The path prefix of early etcd versions.
     private static final String OLD_PREFIX = "/v3beta/";
 
     private static final int PARSERS_PER_TENANT =
@@ -38,7 +39,8 @@ final class JsonGateway {
     private static final HttpReply NOT_POST =
             JsonStatus.reply(Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
 
-    /// By path. Made at the first call: reading the definitions would delay each start.
+    /// The methods by path. Built at the first call, because reading the descriptors would slow
+    /// startup.
     private final Supplier<Map<String, JsonMethod>> methods;
 
     private final ServerStreamTracer.Factory tracers;
@@ -51,8 +53,10 @@ final class JsonGateway {
                     PARSERS_PER_TENANT,
                     Integer.MAX_VALUE);
 
-    /// @param served the services of this node, with all that stands before them
-    /// @param tracers is told of every call
+    /// Creates the gateway.
+    ///
+    /// @param served this node's services, already wrapped in their interceptors
+    /// @param tracers creates a tracer for every call
     JsonGateway(List<ServerServiceDefinition> served, ServerStreamTracer.Factory tracers) {
         this.tracers = tracers;
         this.methods = Suppliers.memoize(() -> methods(served));
@@ -92,7 +96,7 @@ final class JsonGateway {
         return paths;
     }
 
-    /// The paths that are known.
+    /// Returns the methods by path.
     Map<String, JsonMethod> methods() {
         return methods.get();
     }
@@ -101,21 +105,21 @@ final class JsonGateway {
         return path.startsWith(OLD_PREFIX) ? PREFIX + path.substring(OLD_PREFIX.length()) : path;
     }
 
-    /// Whether the path is that of a method which this node serves.
+    /// Returns whether the path belongs to a method that this node serves.
     boolean isCall(String path) {
         JsonMethod method = methods().get(current(path));
         return method != null && method.served() != null;
     }
 
-    /// Whether the path is that of a method which takes any number of requests, each as it comes.
+    /// Returns whether the path belongs to a served method that takes a stream of requests.
     boolean streamsRequests(String path) {
         JsonMethod method = methods().get(current(path));
         return method != null && method.served() != null && method.streamsRequests();
     }
 
-    /// Answers the request if its path is below the gateway's.
+    /// Serves the request if its path has the gateway's prefix.
     ///
-    /// @return whether it is
+    /// @return whether the path has that prefix
     boolean serve(HttpExchange exchange) {
         String path = current(exchange.path());
         if (!path.startsWith(PREFIX)) {

@@ -7,7 +7,8 @@ import io.lattice.gateway.json.JsonTooLargeException;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.EOFException;
 
-/// How a gRPC status looks in HTTP and JSON. Source of the mapping: grpc-gateway's `HTTPStatusFromCode`, which is google.rpc's.
+/// Converts a gRPC status to an HTTP status and a JSON error body. The mapping is that of
+/// grpc-gateway's `HTTPStatusFromCode`, which follows google.rpc.
 final class JsonStatus {
     private static final HttpResponseStatus CLIENT_CLOSED_REQUEST =
             new HttpResponseStatus(499, "Client Closed Request");
@@ -32,8 +33,8 @@ final class JsonStatus {
         };
     }
 
-    /// For a request that isn't JSON or doesn't fit its message. In grpc-gateway's words where it breaks off, else in those of
-    /// this parser.
+    /// Returns the status for a request that is not valid JSON or does not match its message type.
+    /// Truncated input gets grpc-gateway's error text, and other errors get the parser's.
     static Status unparsable(InvalidProtocolBufferException e) {
         if (e instanceof JsonTooLargeException) {
             return Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage());
@@ -54,14 +55,14 @@ final class JsonStatus {
         return json;
     }
 
-    /// The message that ends a stream with an error.
+    /// Returns the JSON message that ends a stream with an error.
     static String streamError(Status status) {
         JsonObject error = new JsonObject();
         error.add("error", json(status));
         return error.toString();
     }
 
-    /// The answer of a call that failed before it had answered anything.
+    /// Returns the response for a call that failed before it sent anything.
     static HttpReply reply(Status status) {
         return HttpReply.json(http(status.getCode()), json(status).toString());
     }

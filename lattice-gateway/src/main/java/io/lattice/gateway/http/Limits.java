@@ -2,15 +2,17 @@ package io.lattice.gateway.http;
 
 import java.time.Duration;
 
-/// Bounds of the client port.
+/// The connection, time and size limits of the client port.
 ///
-/// @param connections open connections; further ones are closed at once
+/// @param connections the maximum number of open connections; further ones are closed at once
 /// @param idle a connection without a request is closed after this time
-/// @param handshake TLS handshake and HTTP/2 preface, or the head of an HTTP/1.1 request, must be complete after this time
-/// @param body the body of an HTTP request must be complete after this time, a message of a stream of the JSON gateway too
-/// @param messageBytes largest encoded message that the transport takes
-/// @param connectionsBound what decides the number of connections, for the log
-/// @param memoryBytes what all requests may hold together, see `RequestMemory`
+/// @param handshake the timeout for the TLS handshake and HTTP/2 preface, or for the headers of an
+///     HTTP/1.1 request
+/// @param body the timeout for the body of an HTTP request, or for one message in a JSON gateway
+///     stream
+/// @param messageBytes the largest encoded message that the transport accepts
+/// @param connectionsBound names the source of the connection limit, for log messages
+/// @param memoryBytes the memory that all requests together may hold, see `RequestMemory`
 public record Limits(
         int connections,
         Duration idle,
@@ -19,25 +21,27 @@ public record Limits(
         int messageBytes,
         String connectionsBound,
         long memoryBytes) {
-    /// Request line and headers of HTTP/1.1, bytes each, and the head of an HTTP/2 request, the metadata of gRPC included. As much
-    /// as the proxies let through that add tokens to it.
+    /// Maximum size of an HTTP/1.1 request line, of HTTP/1.1 headers, and of HTTP/2 headers
+    /// including gRPC metadata. It matches what proxies that add tokens to the headers allow.
     static final int HEAD_BYTES_MAX = 64 << 10;
 
-    /// Calls that one HTTP/2 connection may have under way.
+    /// Maximum number of calls in flight on one HTTP/2 connection.
     static final int CALLS_PER_CONNECTION_MAX = 10_000;
 
-    /// Streams that one connection may reset in a window: as many as it may have, so that a client that cancels all of its
-    /// watches at once isn't cut off, while one that opens and resets in a loop is.
+    /// Maximum number of stream resets per connection and time window. It equals the stream limit,
+    /// so a client may cancel all its watches at once, but one that opens and resets streams in a
+    /// loop is disconnected.
     static final int RESETS_PER_WINDOW_MAX = CALLS_PER_CONNECTION_MAX;
 
     static final int RESET_WINDOW_SECONDS = 10;
 
-    /// Of HTTP/2, for each call of a client and each connection.
+    /// The HTTP/2 flow-control window of each stream and each connection.
     static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 20;
 
     private static final int JSON_CHARS_MIN = 4 << 20;
 
-    /// With a quarter of the heap for requests, or what the largest one needs.
+    /// Creates limits whose request memory is a quarter of the heap, or `messageBytes` if that is
+    /// larger.
     public Limits(
             int connections,
             Duration idle,
@@ -55,19 +59,21 @@ public record Limits(
                 Math.max(Runtime.getRuntime().maxMemory() / 4, messageBytes));
     }
 
-    /// With as many connections as are configured.
+    /// Creates limits whose connection limit comes from the `max_connections` setting.
     public Limits(
             int connections, Duration idle, Duration handshake, Duration body, int messageBytes) {
         this(connections, idle, handshake, body, messageBytes, "max_connections");
     }
 
-    /// Largest body of an HTTP request, or message in a stream of the JSON gateway. JSON says a byte in one and a third characters, and names beside.
+    /// Returns the maximum size of an HTTP request body, or of one message in a JSON gateway
+    /// stream. It is twice the message limit, because base64 adds a third and field names add more.
     int bodyBytes() {
         return (int) Math.min(Integer.MAX_VALUE, 2L * messageBytes);
     }
 
-    /// Limit on the characters of a JSON request's values. The transport takes four times the size
-    /// of the largest valid message, so half of that is enough for the message in base64.
+    /// Returns the limit on the characters of a JSON request's values. The transport accepts four
+    /// times the size of the largest valid message, so half of that is enough for the message in
+    /// base64.
     int jsonChars() {
         return Math.max(JSON_CHARS_MIN, messageBytes / 2);
     }

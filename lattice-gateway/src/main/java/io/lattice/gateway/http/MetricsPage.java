@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// `/metrics` of the client port. It takes time to make and is open to everybody: so it is made away from the event loops and at
-/// most once a second, however many ask. Thread-safe.
+/// Serves `/metrics` on the client port. The page is expensive to render and needs no
+/// authentication. It is therefore rendered off the event loops and at most once a second, however
+/// many clients request it. Thread-safe.
 final class MetricsPage {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
     private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
@@ -19,7 +20,9 @@ final class MetricsPage {
     private @Nullable CompletableFuture<HttpReply> newest;
     private long newestNanos;
 
-    /// @param text makes it; called on a virtual thread
+    /// Creates the page.
+    ///
+    /// @param text renders the metrics; called on a virtual thread
     MetricsPage(Supplier<String> text) {
         this.text = text;
     }

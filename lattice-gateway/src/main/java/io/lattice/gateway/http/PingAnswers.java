@@ -10,12 +10,15 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.util.concurrent.TimeUnit;
 
-/// Sends the answer to a ping together with the response to the request that came with it. Clients written in Go ping with nearly
-/// every request, and a packet of its own costs as much as the response's.
+/// Delays the acknowledgement of an HTTP/2 PING, so that it is sent together with the response to
+/// the request that accompanied the ping. Go clients ping with nearly every request, and a separate
+/// packet for the acknowledgement costs as much as the response's packet.
 ///
-/// Sees HTTP/2's frames on their way out, and belongs to the connection's event loop.
+/// This is an outbound netty handler that sees encoded HTTP/2 frames. It is confined to the
+/// connection's event loop.
 final class PingAnswers extends ChannelOutboundHandlerAdapter {
-    /// Clients wait for seconds before they take a connection for dead.
+    /// Maximum delay of an acknowledgement. Clients wait for seconds before they consider a
+    /// connection dead.
     static final int DELAY_MS_MAX = 200;
 
     private static final int FRAME_BYTES =
@@ -25,17 +28,19 @@ final class PingAnswers extends ChannelOutboundHandlerAdapter {
 
     private final Http2Connection connection;
 
-    /// What was written since the last flush: answers to pings, other frames.
+    /// Whether ping acknowledgements, and whether other frames, were written since the last flush.
     private boolean pingAnswers;
 
     private boolean otherFrames;
 
     private int newestStream;
 
-    /// Whether a stream began since a frame that is no answer to a ping was sent.
+    /// Whether a stream has started since the last frame other than a ping acknowledgement was
+    /// sent.
     private boolean responseDue;
 
-    /// Whether an answer was held back lately: then the client is busy, and its next request comes soon.
+    /// Whether an acknowledgement was delayed recently. The client is then busy, and its next
+    /// request will arrive soon.
     private boolean timerRuns;
 
     PingAnswers(Http2Connection connection) {
@@ -59,7 +64,8 @@ final class PingAnswers extends ChannelOutboundHandlerAdapter {
                 && frame.getByte(start + FLAGS_AT) == Http2Flags.ACK;
     }
 
-    /// gRPC also flushes when it has taken a request's bytes, and has written nothing.
+    /// Flushes unless only ping acknowledgements are pending and a response is expected soon. gRPC
+    /// also flushes after consuming a request's bytes, when it has written nothing.
     @Override
     public void flush(ChannelHandlerContext ctx) {
         int newest = connection.remote().lastStreamCreated();
@@ -78,7 +84,8 @@ final class PingAnswers extends ChannelOutboundHandlerAdapter {
         ctx.flush();
     }
 
-    /// Most requests are answered sooner, so the timer isn't stopped then: one for many requests costs less.
+    /// Starts the timer that bounds the delay. Most responses come sooner, but they do not cancel
+    /// it, because one timer for many requests is cheaper.
     private void limitDelay(ChannelHandlerContext ctx) {
         if (!timerRuns) {
             timerRuns = true;
@@ -91,7 +98,7 @@ final class PingAnswers extends ChannelOutboundHandlerAdapter {
     private void timeOut(ChannelHandlerContext ctx) {
         timerRuns = false;
         if (pingAnswers) {
-            // The response takes long, a lock's for example.
+            // The response is slow, for example because the call waits for a lock.
             responseDue = false;
             flushNow(ctx);
         }

@@ -21,12 +21,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The first handler of a connection: does the TLS handshake, finds out which protocol the client speaks, and gives
-/// way to that protocol's handlers. On TLS the handshake agrees on the protocol; without an agreement, and on plain text, the
-/// first bytes tell: HTTP/2 begins with a preface that no HTTP/1.1 request can begin with.
+/// The initial handler of a client connection. It performs the TLS handshake, detects HTTP/2 or
+/// HTTP/1.1, and replaces itself with that protocol's handlers. With TLS, ALPN selects the
+/// protocol. Without ALPN, and in plaintext, the first bytes decide: HTTP/2 starts with a preface
+/// that no HTTP/1.1 request can start with.
 ///
-/// Belongs to the connection's event loop. A client that doesn't get through in time is cut off by gRPC's handshake timeout,
-/// which runs until its HTTP/2 is ready, or by [HttpConnection].
+/// Confined to the connection's event loop. A client that is too slow is disconnected by
+/// [HttpConnection] or by gRPC's handshake timeout, which runs until HTTP/2 is set up.
 final class ProtocolDetector extends ByteToMessageDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetector.class);
 
@@ -112,7 +113,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private static void close(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof NotSslRecordException
                 || cause.getCause() instanceof NotSslRecordException) {
-            // Its message has all that the client sent, passwords too.
+            // Do not log the exception: its message contains all bytes sent, including passwords.
             LOG.debug("closing {}: plain text on a port with TLS", ctx.channel());
         } else {
             LOG.debug("closing {}", ctx.channel(), cause);

@@ -6,7 +6,8 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.jspecify.annotations.Nullable;
 
-/// What has come of a request's body. Belongs to the connection's event loop.
+/// Buffers the part of an HTTP request body that has arrived but has not been consumed. Confined to
+/// the connection's event loop.
 final class RequestBody {
     private static final byte[] EMPTY = {};
 
@@ -21,7 +22,8 @@ final class RequestBody {
         return bytes == null ? 0 : bytes.readableBytes();
     }
 
-    /// Copies what comes: a small piece must not keep the large buffer that it was read into.
+    /// Appends a copy of a piece, so that a small piece does not retain the large buffer that it
+    /// was read into.
     void add(ByteBuf piece) {
         if (!piece.isReadable()) {
             return;
@@ -32,7 +34,7 @@ final class RequestBody {
         bytes.writeBytes(piece);
     }
 
-    /// All of it; it is empty then.
+    /// Returns all buffered bytes and empties the buffer.
     byte[] take() {
         byte[] all = bytes == null ? EMPTY : ByteBufUtil.getBytes(bytes);
         release();
@@ -46,7 +48,9 @@ final class RequestBody {
         }
     }
 
-    /// @param max the bytes that are allowed
+    /// Returns the response to a body that is too large.
+    ///
+    /// @param max the size limit in bytes
     static HttpReply tooLarge(int max) {
         return HttpReply.json(
                 HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,

@@ -13,10 +13,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The last handler of a connection that was taken away from gRPC, whose listener still counts it as its own: at a shutdown it
-/// closes it, and it writes commands for the HTTP/2 that isn't here.
+/// Base class for the last netty handler of an HTTP/1.1 or WebSocket connection, which has been
+/// detached from gRPC. The gRPC server still tracks the connection: at shutdown it closes it and
+/// writes HTTP/2 commands to it. This handler discards those commands, and delays the close while a
+/// response is in flight.
 ///
-/// Belongs to the connection's event loop. Writes and closes by its [#ctx], not by the channel.
+/// Confined to the connection's event loop. Subclasses must write and close through [#ctx], not
+/// through the channel, to bypass this interception.
 abstract class TakenConnection extends ChannelDuplexHandler implements HttpStream {
     private static final Logger LOG = LoggerFactory.getLogger(TakenConnection.class);
 
@@ -68,15 +71,16 @@ abstract class TakenConnection extends ChannelDuplexHandler implements HttpStrea
         added = ctx;
     }
 
-    /// The listener wants the connection closed.
+    /// Handles the gRPC server's request to close the connection.
     ///
-    /// @return whether an answer is under way: then the connection is left to close itself after it
+    /// @return whether a response is in flight, in which case the connection closes itself
+    ///     afterwards
     abstract boolean finishes();
 
     @Override
     public final void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         if (message instanceof HttpObject) {
-            // Of a handshake.
+            // This is the response to a WebSocket handshake.
             var _ = ctx.write(message, promise);
             return;
         }

@@ -38,10 +38,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A connection that has become a WebSocket, for a call of the JSON gateway that takes a stream of requests: messages are requests
-/// one way and answers the other. As in etcd's gateway the call ends with the WebSocket.
+/// Handles a connection that was upgraded to a WebSocket for a JSON gateway call with a stream of
+/// requests, such as Watch. Inbound messages are the requests, and outbound messages are the
+/// responses. As in etcd's gateway, the call ends when the WebSocket closes.
 ///
-/// Belongs to the connection's event loop.
+/// Confined to the connection's event loop.
 final class WebSocketStream extends TakenConnection {
     static final HttpReply FOREIGN =
             HttpReply.text(
@@ -50,15 +51,18 @@ final class WebSocketStream extends TakenConnection {
 
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketStream.class);
 
-    /// Under this name of a protocol browsers send a token, and want to see it in the answer.
+    /// The subprotocol name with which browsers send a token. They expect it in the handshake
+    /// response.
     private static final String TOKEN_PROTOCOL = "Bearer";
 
     private static final int UNCLAIMED_BYTES_MAX = 4 << 10;
 
-    /// Parts of messages that the exchange hasn't asked for. While there are some, no more is read.
+    /// Message fragments that the exchange has not requested yet. Reading pauses while there are
+    /// any.
     private final Queue<ByteBuf> ahead = new ArrayDeque<>();
 
-    /// For the frame that the decoder is buffering, and for those in `ahead`.
+    /// The memory claimed for the frame that the decoder is buffering and for the fragments in
+    /// `ahead`.
     private final RequestMemory.Claim memory;
 
     private final Deadline frameDeadline = new Deadline();
@@ -77,7 +81,7 @@ final class WebSocketStream extends TakenConnection {
         this.memory = RequestMemory.claim(attributes, namedTenant);
     }
 
-    /// Whether a request is the handshake of a WebSocket for such a call.
+    /// Returns whether a request is a WebSocket handshake for a call with a stream of requests.
     ///
     /// @throws IllegalArgumentException as [HttpExchange#target]
     static boolean isWanted(Endpoints endpoints, HttpRequest request) {
@@ -92,8 +96,9 @@ final class WebSocketStream extends TakenConnection {
                 && endpoints.streamsRequests(HttpMethod.POST, request.uri());
     }
 
-    /// Whether a page of another origin asks over TLS. Browsers show its reader's certificate then, and let the page read the
-    /// answers, which they do with no other request.
+    /// Returns whether the handshake is a cross-origin request over TLS. A browser would present
+    /// its user's client certificate and let the foreign page read the responses, which it does for
+    /// no other kind of request.
     static boolean isForeign(HttpRequest request, Attributes attributes) {
         String origin = request.headers().get(HttpHeaderNames.ORIGIN);
         return origin != null
@@ -102,7 +107,7 @@ final class WebSocketStream extends TakenConnection {
                         "https://" + request.headers().get(HttpHeaderNames.HOST));
     }
 
-    /// Takes the place of the connection's HTTP, and answers the handshake.
+    /// Replaces the connection's HTTP handler and responds to the handshake.
     static void install(
             ChannelHandlerContext http,
             ClientPort.Connections port,
@@ -151,8 +156,8 @@ final class WebSocketStream extends TakenConnection {
         ctx().read();
     }
 
-    /// The headers, with the token that follows [#TOKEN_PROTOCOL] among the protocols in its usual place. A page can set no
-    /// header for a WebSocket.
+    /// Returns the headers, with the token that follows [#TOKEN_PROTOCOL] in the subprotocol list
+    /// copied to the Authorization header. A web page cannot set headers on a WebSocket.
     private static HttpHeaders withToken(HttpRequest request) {
         HttpHeaders headers = request.headers();
         List<String> protocols =
@@ -191,7 +196,8 @@ final class WebSocketStream extends TakenConnection {
         }
     }
 
-    /// A client that sends pings and doesn't read gets no more answers than fit.
+    /// Responds to a ping only while the channel is writable, so that pongs cannot pile up for a
+    /// client that does not read.
     private void answer(PingWebSocketFrame ping) {
         if (isWritable()) {
             var _ = ctx().writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
@@ -211,7 +217,8 @@ final class WebSocketStream extends TakenConnection {
         passLater();
     }
 
-    /// Later: a client that sends many messages at once must not deepen the stack.
+    /// Delivers the next fragment in a separate task, so that many messages at once cannot overflow
+    /// the stack.
     private void passLater() {
         if (asked && !ahead.isEmpty()) {
             loop().execute(this::pass);
@@ -247,10 +254,12 @@ final class WebSocketStream extends TakenConnection {
 
     @Override
     public void begin(HttpExchange answered, HttpResponseStatus status, String contentType) {
-        // The handshake had the head.
+        // The handshake response already carried the headers.
     }
 
-    /// @param bytes a line with its end
+    /// Sends one line as a text message.
+    ///
+    /// @param bytes the line including its newline, which is not sent
     @Override
     public void chunk(HttpExchange answered, byte[] bytes) {
         if (answered == exchange) {
@@ -326,7 +335,8 @@ final class WebSocketStream extends TakenConnection {
         }
     }
 
-    /// Before the decoder, which shows a frame only when it is complete.
+    /// A handler in front of the decoder that applies the memory limit and timeout to incomplete
+    /// frames. The decoder emits a frame only when it is complete.
     private final class FrameBytes extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {

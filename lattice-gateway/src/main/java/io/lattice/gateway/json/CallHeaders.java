@@ -11,28 +11,31 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What the headers of a request to the JSON gateway say about its call, as grpc-gateway reads them.
+/// The gRPC metadata and timeout of a JSON gateway call, extracted from its HTTP headers in the
+/// same way as grpc-gateway does.
 ///
-/// @param metadata the token of etcd's authentication, Lattice's own, and what a client marks as metadata
-/// @param timeout null for none
+/// @param metadata the auth token, the request ID, Lattice's `lattice-` headers, and the headers
+///     that the client prefixed with `grpc-metadata-`
+/// @param timeout the call's timeout, or null if it has none
 public record CallHeaders(Metadata metadata, @Nullable Duration timeout) {
-    /// True for the calls of the JSON gateway.
+    /// A call attribute that is true for calls made through the JSON gateway.
     public static final Attributes.Key<Boolean> JSON = Attributes.Key.create("lattice-json");
 
     private static final Logger LOG = LoggerFactory.getLogger(CallHeaders.class);
     private static final String TIMEOUT = "grpc-timeout";
 
-    /// How clients of grpc-gateway name metadata.
+    /// The prefix with which grpc-gateway clients mark a header as metadata.
     private static final String METADATA_PREFIX = "grpc-metadata-";
 
-    /// Lattice's own metadata: clients need not mark it.
+    /// The prefix of Lattice's own metadata, which needs no further prefix.
     private static final String OWN_PREFIX = "lattice-";
 
     private static final String REQUEST_ID = "x-request-id";
 
     /// Reads the headers of a request.
     ///
-    /// @throws IllegalArgumentException if there is a timeout that can't be read; the message is for the client
+    /// @throws IllegalArgumentException if the timeout cannot be parsed; the message is meant for
+    ///     the client
     public static CallHeaders of(HttpHeaders headers) {
         Metadata metadata = new Metadata();
         for (Map.Entry<String, String> header : headers) {
@@ -59,7 +62,7 @@ public record CallHeaders(Metadata metadata, @Nullable Duration timeout) {
         }
     }
 
-    /// A number and a unit; none is 0 or no text.
+    /// Parses a number followed by a unit. Returns null if the text is absent, empty or zero.
     private static @Nullable Duration timeout(@Nullable String text) {
         if (text == null || text.isEmpty()) {
             return null;

@@ -13,22 +13,23 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/// A method that has a path: how its messages look in JSON, and what serves it. Immutable.
+/// A gRPC method that the JSON gateway exposes at an HTTP path. It converts the method's messages
+/// from and to JSON and refers to the method's implementation. Immutable.
 ///
 /// @param name "package.Service/Method"
 /// @param type whether requests and responses are streams
-/// @param request the empty request
-/// @param response the empty response
-/// @param served null if this node doesn't serve it
+/// @param request the default instance of the request type
+/// @param response the default instance of the response type
+/// @param served the implementation, or null if this node does not serve the method
 public record JsonMethod(
         String name,
         MethodDescriptor.MethodType type,
         Message request,
         Message response,
         @Nullable ServerMethodDefinition<?, ?> served) {
-    /// Takes a method from what was generated of it.
+    /// Creates a JSON method from a gRPC method descriptor.
     ///
-    /// @param described by the generated code
+    /// @param described the descriptor from the generated code
     public static JsonMethod of(
             MethodDescriptor<?, ?> described, @Nullable ServerMethodDefinition<?, ?> served) {
         return new JsonMethod(
@@ -55,8 +56,8 @@ public record JsonMethod(
         return !type.serverSendsOneMessage();
     }
 
-    /// A request of the client's as the service's own marshaller reads it, so that the same checks apply as to one that came
-    /// by gRPC.
+    /// Parses a JSON request and passes it through the service's own marshaller, so that the same
+    /// checks apply as to a gRPC request.
     ///
     /// @param charsMax limit on the characters of the request's values
     /// @throws InvalidProtocolBufferException if it isn't JSON, doesn't fit the message, or is too
@@ -67,7 +68,7 @@ public record JsonMethod(
         return server.getMethodDescriptor().parseRequest(new KnownBytes(encoded));
     }
 
-    /// A response of the service in JSON.
+    /// Returns a response of the service as JSON.
     public <A> String print(MethodDescriptor<?, A> server, A answer) throws IOException {
         try (InputStream bytes = server.streamResponse(answer)) {
             Message message = response.getParserForType().parseFrom(bytes);
@@ -75,7 +76,7 @@ public record JsonMethod(
         }
     }
 
-    /// Tells its length, as the transport's streams do.
+    /// An input stream that reports its length, as the streams of the gRPC transport do.
     private static final class KnownBytes extends ByteArrayInputStream implements KnownLength {
         KnownBytes(byte[] bytes) {
             super(bytes);

@@ -5,11 +5,11 @@ import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts a sequence of JSON objects into the objects as their bytes arrive, without parsing them.
-/// Every byte is copied and scanned once, however small the pieces are. Anything that is not an
-/// object is a value as far as it has arrived.
+/// Splits a stream of bytes into its top-level JSON objects as the bytes arrive, without parsing
+/// the objects. Every byte is copied and scanned once, however small the pieces are. If the input
+/// does not start with an object, all bytes received so far are returned as one value.
 ///
-/// Belongs to one thread.
+/// Not thread-safe.
 public final class JsonValues {
     /// Bytes are kept in chunks, so that a large value needs no large array.
     private static final int CHUNK_BYTES_MAX = 16 << 10;
@@ -22,12 +22,12 @@ public final class JsonValues {
     private long heldBytes;
     private boolean complete;
 
-    // Of the object that begins with the first scanned byte.
+    // Scanner state for the object that begins with the first scanned byte.
     private int depth;
     private boolean quoted;
     private boolean escaped;
 
-    /// Takes a copy of a piece.
+    /// Appends a copy of the given bytes.
     public void add(ByteBuf piece) {
         heldBytes += piece.readableBytes();
         while (piece.isReadable()) {
@@ -44,7 +44,7 @@ public final class JsonValues {
         }
     }
 
-    /// Notes that nothing more arrives.
+    /// Marks the end of the input.
     public void complete() {
         complete = true;
     }
@@ -114,7 +114,8 @@ public final class JsonValues {
         }
     }
 
-    /// Whether the object ends with this byte. Those of other characters than ASCII's are none of these.
+    /// Scans one byte and returns whether it ends the object. Bytes of non-ASCII characters never
+    /// equal the delimiters.
     private boolean closes(byte c) {
         if (escaped) {
             escaped = false;

@@ -1,5 +1,6 @@
-/// How etcd's JSON gateway reads requests and writes answers: objects in a stream, protobuf's messages in JSON, headers as metadata.
-/// Knows nothing of connections.
+/// Converts requests and responses for the etcd-compatible JSON gateway. It splits a stream into
+/// JSON objects, maps protobuf messages from and to JSON, and turns HTTP headers into gRPC
+/// metadata. It does not handle connections.
 @NullMarked
 package io.lattice.gateway.json;
 
