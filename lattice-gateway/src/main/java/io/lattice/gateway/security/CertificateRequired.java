@@ -12,7 +12,8 @@ import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Refuses calls of clients that have shown no certificate. One that was shown has been verified in the handshake.
+/// A gRPC interceptor that refuses calls from clients that presented no TLS certificate. It only
+/// checks for presence, because the handshake has already verified any certificate.
 public final class CertificateRequired implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRequired.class);
     private static final Status MISSING =
@@ -22,7 +23,9 @@ public final class CertificateRequired implements ServerInterceptor {
 
     private final boolean plainToo;
 
-    /// @param plainToo whether calls in plain text are let through: where clients can't show one, none is asked for
+    /// Creates the interceptor.
+    ///
+    /// @param plainToo whether plaintext calls, which cannot present a certificate, are allowed
     public CertificateRequired(boolean plainToo) {
         this.plainToo = plainToo;
     }

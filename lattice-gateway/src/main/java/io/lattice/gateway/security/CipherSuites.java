@@ -2,10 +2,10 @@ package io.lattice.gateway.security;
 
 import java.util.List;
 
-/// The cipher suites of TLS 1.2 that a port can speak: those without known weaknesses, which HTTP/2 allows. TLS 1.3 has only such, and
-/// always all of them.
+/// Lists the TLS 1.2 cipher suites that a port supports: those that have no known weaknesses and
+/// that HTTP/2 allows. All TLS 1.3 suites meet these conditions and are always enabled.
 public final class CipherSuites {
-    /// By their registered names, the preferred one first.
+    /// The registered names of the supported suites, in order of preference.
     public static final List<String> SOUND =
             List.of(
                     "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",

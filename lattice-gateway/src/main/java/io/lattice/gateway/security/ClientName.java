@@ -8,9 +8,11 @@ import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
-/// Notes the common name of each connection's client certificate, once.
+/// A transport filter that stores the common name of the client's certificate in the connection's
+/// attributes, once per connection.
 public final class ClientName extends ServerTransportFilter {
-    /// The common name, the last one if there are several, as Go has it; empty if the certificate has none. Absent without a
+    /// The attribute that holds the common name. If there are several, it holds the last one, as in
+    /// Go. It is empty if the certificate has no common name, and absent if there is no
     /// certificate.
     public static final Attributes.Key<String> COMMON =
             Attributes.Key.create("lattice-common-name");
@@ -26,7 +28,7 @@ public final class ClientName extends ServerTransportFilter {
                 return transport.toBuilder().set(COMMON, name).build();
             }
         } catch (SSLPeerUnverifiedException e) {
-            // It showed none.
+            // The client presented no certificate.
             return transport;
         }
         return transport;

@@ -39,16 +39,17 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/// Makes a CA and certificates for a cluster on one machine, so that a newcomer runs mTLS without
-/// knowing how to make certificates. All keys are P-256, in unencrypted PKCS#8 that only the owner may
-/// read. Not for production: the CA's key lies beside what it signed.
+/// Generates a CA and certificates for a development cluster on one machine, so that users can run
+/// mTLS without creating certificates themselves. All keys are P-256, in unencrypted PKCS#8 files
+/// that only the owner can read. Not for production: the CA's key is stored next to the
+/// certificates that it signed.
 ///
-/// Used by one thread.
+/// Not thread-safe.
 public final class DevCertificates {
     private static final Duration CA_LIFE = Duration.ofDays(3650);
     private static final Duration LEAF_LIFE = Duration.ofDays(365);
 
-    /// Certificates begin this much in the past, for clocks that are behind.
+    /// Certificates are backdated by this much, to allow for clocks that run behind.
     private static final Duration SKEW = Duration.ofHours(1);
 
     private static final int SERIAL_BITS = 159;
@@ -67,10 +68,10 @@ public final class DevCertificates {
         this.caKeys = newKeys();
     }
 
-    /// Makes a CA in a directory, as `ca.crt` and `ca.key`.
+    /// Creates a CA in a directory, as `ca.crt` and `ca.key`.
     ///
-    /// @param directory is created if it doesn't exist
-    /// @param now the certificates are valid from an hour before
+    /// @param directory the target directory, which is created if it does not exist
+    /// @param now the current time; the certificates are valid from one hour earlier
     /// @throws IOException if a file can't be written, or one of that name exists
     public static DevCertificates createCa(Path directory, Instant now) throws IOException {
         try {
@@ -82,10 +83,11 @@ public final class DevCertificates {
         }
     }
 
-    /// Makes `<subdirectory>/server.crt` and `server.key` for a node. They serve both sides of a
-    /// connection, since the nodes dial each other.
+    /// Creates `<subdirectory>/server.crt` and `server.key` for a node. The certificate is valid
+    /// for both server and client authentication, because the nodes connect to each other.
     ///
-    /// @param hosts names and addresses of this machine, valid beside `localhost`, `127.0.0.1` and `::1`
+    /// @param hosts names and addresses to include in addition to `localhost`, `127.0.0.1` and
+    ///     `::1`
     public TlsFiles createServer(String subdirectory, String nodeId, String... hosts)
             throws IOException {
         List<GeneralName> names =
@@ -106,7 +108,7 @@ public final class DevCertificates {
         return new TlsFiles(chain, key, caFile());
     }
 
-    /// Makes `client.crt` and `client.key`.
+    /// Creates `client.crt` and `client.key`.
     ///
     /// @param commonName the user's name, if the server takes users from certificates
     public TlsFiles createClient(String commonName) throws IOException {

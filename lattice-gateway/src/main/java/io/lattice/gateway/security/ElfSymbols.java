@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/// The symbol table of a 64-bit little-endian ELF library, including the symbols that the library
-/// does not export. The offsets are those of the System V ABI.
+/// Looks up symbols in the symbol table of a 64-bit little-endian ELF library, including symbols
+/// that the library does not export. The offsets are those of the System V ABI.
 final class ElfSymbols {
     private static final int SECTIONS_AT = 0x28;
     private static final int SECTION_COUNT_AT = 0x3c;

@@ -24,10 +24,11 @@ import java.util.Objects;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
 
-/// Applies [PeerRules] to certificates whose signatures have been checked. The rules are those of etcd's options: a certificate is revoked if
-/// any list has its serial number.
+/// Checks a peer's certificate against [PeerRules] (allowed common names, allowed hosts and
+/// revocation lists) after its signature has been verified. The rules behave like etcd's options: a
+/// certificate is revoked if any list contains its serial number.
 public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
-    /// Takes every certificate.
+    /// Accepts every certificate.
     static final PeerCheck NONE = new PeerCheck(PeerRules.NONE, Set.of());
 
     private static final int SEQUENCE = 0x30;
@@ -40,7 +41,7 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
         this.revoked = revoked;
     }
 
-    /// Reads what the rules name.
+    /// Creates the check, and reads the revocation lists that the rules refer to.
     ///
     /// @throws IOException if the lists of revoked certificates can't be read
     static PeerCheck load(PeerRules rules) throws IOException {
@@ -79,7 +80,7 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
         }
     }
 
-    /// Whether there is anything to check.
+    /// Returns whether there is anything to check.
     boolean isNeeded() {
         return this != NONE;
     }
@@ -132,7 +133,7 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
                         .anyMatch(address -> isSameAddress(address, host));
     }
 
-    /// A pattern may have `*` for its first label.
+    /// Returns whether a host matches a pattern, whose first label may be `*`.
     private static boolean matches(String pattern, String host) {
         return pattern.equalsIgnoreCase(host)
                 || (pattern.startsWith("*.")

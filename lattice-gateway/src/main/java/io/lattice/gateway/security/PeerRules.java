@@ -4,13 +4,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the certificate of whoever is at the other end has to be, beyond being signed by the CA.
+/// The requirements for a TLS peer's certificate, in addition to being signed by the CA.
 ///
-/// @param commonNames one of them is its subject's common name; empty: any
-/// @param hosts it is good for one of these host names or IP addresses; empty: any
-/// @param revoked a file with lists of revoked certificates, in PEM or DER; null: there is none
+/// @param commonNames the allowed common names of the subject; empty allows any
+/// @param hosts host names or IP addresses, for one of which the certificate must be valid; empty
+///     allows any
+/// @param revoked a file of certificate revocation lists in PEM or DER, or null if there is none
 public record PeerRules(List<String> commonNames, List<String> hosts, @Nullable Path revoked) {
-    /// Any certificate that the CA has signed.
+    /// Rules that accept any certificate signed by the CA.
     public static final PeerRules NONE = new PeerRules(List.of(), List.of(), null);
 
     public PeerRules {

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Reads a private key in PEM, in any of the three forms that openssl writes: PKCS#8, PKCS#1 for RSA, and SEC 1 for elliptic
-/// curves.
+/// Reads a PEM private key in any of the three formats that openssl writes: PKCS#8, PKCS#1 for RSA,
+/// and SEC 1 for elliptic curves.
 final class PemKey {
     private static final Pattern BLOCK =
             Pattern.compile(
@@ -26,16 +26,16 @@ final class PemKey {
 
     private PemKey() {}
 
-    /// Reads the first private key of a PEM text, whatever stands around it.
+    /// Reads the first private key in a PEM text and ignores the surrounding content.
     ///
-    /// @param algorithm of the certificate's key, as JCA names it
+    /// @param algorithm the JCA name of the algorithm of the certificate's key
     /// @throws GeneralSecurityException if there is no such key; the message says why
     static PrivateKey read(String pem, String algorithm) throws GeneralSecurityException {
         Matcher block = BLOCK.matcher(pem);
         if (!block.find()) {
             throw new InvalidKeySpecException("no private key in it");
         }
-        // In PKCS#8 the type says so, in older forms a header.
+        // PKCS#8 marks encryption in the block type, and the older formats in a header.
         if (block.group().contains("ENCRYPTED")) {
             throw new InvalidKeySpecException("the private key is encrypted");
         }

@@ -7,17 +7,20 @@ import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.util.encoders.DecoderException;
 import org.jspecify.annotations.Nullable;
 
-/// Reads what Java doesn't, by Bouncy Castle. Its jars are signed: the first class from one costs a start a quarter of a second, so
-/// whoever needs this class only sometimes mentions none of that library itself, not even an exception.
+/// Parses the PEM formats that the JDK cannot read, using Bouncy Castle.
+///
+/// Bouncy Castle's jars are signed, so loading the first class from one adds a quarter of a second
+/// to startup. Classes that need this parser only occasionally must therefore not refer to any
+/// Bouncy Castle type themselves, not even an exception.
 final class PemObjects {
     private PemObjects() {}
 
-    /// A private key in its older forms, PKCS#1 and SEC 1, as PKCS#8.
+    /// Converts a private key from PKCS#1 or SEC 1 to PKCS#8.
     ///
-    /// @param form what the block's first line calls it
+    /// @param form the block type from the BEGIN line
     /// @throws IllegalStateException if the content isn't base64
     static byte[] pkcs8(String form, String content) throws IOException {
-        // The parser wants each mark on a line of its own.
+        // The parser needs the BEGIN and END markers on lines of their own.
         String lines =
                 "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n".formatted(form, content.strip());
         return switch (first(lines)) {
@@ -26,10 +29,11 @@ final class PemObjects {
         };
     }
 
-    /// The first object of a PEM text, null if there is none.
+    /// Returns the first object in a PEM text, or null if there is none.
     ///
     /// @throws DecoderException if it isn't base64
-    /// @throws IOException if it is damaged otherwise, for which the library has exceptions of many kinds
+    /// @throws IOException if it is malformed in another way; wraps the library's various
+    ///     exceptions
     static @Nullable Object first(String pem) throws IOException {
         try (PEMParser parser = new PEMParser(new StringReader(pem))) {
             return parser.readObject();

@@ -19,12 +19,14 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.TrustManager;
 
-/// The TLS of a port. Each new connection gets the context that was set last; a swap touches none that is established. A
-/// certificate that is presented must chain up to the CA and be valid, or the handshake fails. Thread-safe.
+/// Holds the server-side TLS context of a listening port and supports certificate rotation. Each
+/// incoming connection uses the latest context, and established connections are not affected by a
+/// swap. A certificate that a client presents must be valid and chain up to the CA, or the
+/// handshake fails. Thread-safe.
 ///
-/// A context isn't changed but made anew: the tickets that it has given out let in whoever once showed a certificate that was
-/// good, without another look at it, and it goes on naming the authorities of its first day to clients that choose their
-/// certificate by them.
+/// A swap builds a fresh context instead of modifying the existing one, for two reasons. The old
+/// context's session tickets would let clients resume without another certificate check. It would
+/// also keep advertising its original CAs, which clients use to select their certificate.
 public final class PortTls implements TlsReloader.Use {
     private final ClientAuth certificates;
     private final boolean needsCertificate;
@@ -49,20 +51,22 @@ public final class PortTls implements TlsReloader.Use {
         this.context = build(material);
     }
 
-    /// Whether clients show who they are.
+    /// The policy for client certificates.
     public enum Certificates {
-        /// Calls are refused without one. The connection isn't, since health is answered without one.
+        /// Calls without a certificate are refused. The connection is still accepted, because the
+        /// health endpoints need no certificate.
         NEEDED,
-        /// Who has one may show it.
+        /// A certificate is requested but optional.
         TAKEN,
-        /// Nobody is asked.
+        /// No certificate is requested.
         NONE
     }
 
-    /// The client port's.
+    /// Creates the TLS of the client port.
     ///
-    /// @param versions TLS versions that are spoken, as JCA names them
-    /// @param cipherSuites of TLS 1.2, by their registered names; empty: all that are sound
+    /// @param versions the JCA names of the enabled TLS versions
+    /// @param cipherSuites the registered names of the enabled TLS 1.2 suites; empty enables all
+    ///     supported ones
     /// @throws IOException if the TLS library refuses the material
     public static PortTls forClients(
             TlsMaterial material,
@@ -76,11 +80,11 @@ public final class PortTls implements TlsReloader.Use {
                 certificates == Certificates.NEEDED,
                 versions,
                 cipherSuites,
-                // The server's order decides, and is etcd's.
+                // The server's order of preference decides. It is the same as etcd's.
                 List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1));
     }
 
-    /// The Raft port's. Nobody comes in without a certificate.
+    /// Creates the TLS of the Raft port, where the handshake requires a client certificate.
     ///
     /// @throws IOException if the TLS library refuses the material
     public static PortTls forNodes(TlsMaterial material) throws IOException {
@@ -98,12 +102,12 @@ public final class PortTls implements TlsReloader.Use {
         context = build(material);
     }
 
-    /// Whether calls are refused without a certificate.
+    /// Returns whether calls without a client certificate are refused.
     public boolean needsCertificate() {
         return needsCertificate;
     }
 
-    /// For a new connection.
+    /// Returns the context to use for an incoming connection.
     public SslContext context() {
         return context;
     }
@@ -114,7 +118,8 @@ public final class PortTls implements TlsReloader.Use {
                 || !CipherSuites.SOUND.contains(cipherSuite);
     }
 
-    /// Trusts the CA, and then looks at the certificate itself.
+    /// Returns a trust manager that verifies the chain against the CA and then applies the peer
+    /// rules.
     private static TrustManager checked(TlsMaterial material) throws IOException {
         try {
             AdvancedTlsX509TrustManager manager =

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// How a JSON Web Token is signed, by the names of RFC 7518 and RFC 8037.
+/// The signature algorithms for JSON Web Tokens, named as in RFC 7518 and RFC 8037.
 public enum SignMethod {
     HS256(Family.HMAC, "HmacSHA256", 256),
     HS384(Family.HMAC, "HmacSHA384", 384),
@@ -24,7 +24,7 @@ public enum SignMethod {
     ES512(Family.EC, "SHA512withECDSAinP1363Format", 521),
     EDDSA(Family.ED25519, "Ed25519", 256);
 
-    /// Which keys a method takes.
+    /// A family of signature algorithms, which determines the type of key.
     enum Family {
         HMAC("HMAC"),
         RSA("RSA"),
@@ -38,7 +38,7 @@ public enum SignMethod {
             this.keyAlgorithm = keyAlgorithm;
         }
 
-        /// As JCA names it.
+        /// Returns the JCA name of the key algorithm.
         String keyAlgorithm() {
             return keyAlgorithm;
         }
@@ -48,25 +48,27 @@ public enum SignMethod {
     private final String algorithm;
     private final int bits;
 
-    /// @param algorithm as JCA names it
-    /// @param bits of the hash, and of the curve
+    /// Defines a signature algorithm.
+    ///
+    /// @param algorithm the JCA name
+    /// @param bits the size of the hash, or of the curve for ECDSA
     SignMethod(Family family, String algorithm, int bits) {
         this.family = family;
         this.algorithm = algorithm;
         this.bits = bits;
     }
 
-    /// All names, as they stand in tokens.
+    /// Returns the names of all algorithms, as they appear in tokens.
     public static List<String> names() {
         return Arrays.stream(values()).map(SignMethod::text).toList();
     }
 
-    /// The method of a name, as it stands in tokens.
+    /// Returns the algorithm with this name, as it appears in tokens.
     public static Optional<SignMethod> of(String name) {
         return Arrays.stream(values()).filter(method -> method.text().equals(name)).findFirst();
     }
 
-    /// The name as it stands in tokens.
+    /// Returns the name as it appears in a token's `alg` header.
     public String text() {
         return this == EDDSA ? "EdDSA" : name();
     }

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Names of whom a certificate is for.
+/// Reads the common names and subject alternative names of an X.509 certificate.
 public final class SubjectNames {
-    /// Kinds of alternative names, as X.509 numbers them.
+    /// The X.509 type number of an email address. The following constants are the other types of
+    /// subject alternative names.
     public static final int RFC822_NAME = 1;
 
     public static final int DNS_NAME = 2;
@@ -25,7 +26,8 @@ public final class SubjectNames {
 
     private SubjectNames() {}
 
-    /// The common names, most of the time one. None if the subject can't be read.
+    /// Returns the subject's common names, usually one. The list is empty if the subject cannot be
+    /// parsed.
     public static List<String> common(X509Certificate certificate) {
         String subject = certificate.getSubjectX500Principal().getName();
         List<String> names = new ArrayList<>();
@@ -42,7 +44,8 @@ public final class SubjectNames {
         return names;
     }
 
-    /// The alternative names of one kind. None if they can't be read.
+    /// Returns the subject alternative names of one type. The list is empty if they cannot be
+    /// parsed.
     public static List<String> alternative(X509Certificate certificate, int kind) {
         try {
             @Nullable Collection<List<?>> names = certificate.getSubjectAlternativeNames();

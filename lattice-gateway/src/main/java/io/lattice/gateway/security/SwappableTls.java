@@ -14,15 +14,17 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// Key and trust managers whose contents can be replaced while in use, for a TLS context that can't be. Every handshake
-/// uses what was set last; what is established stays. Thread-safe.
+/// Provides a key manager and a trust manager whose certificates can be replaced while in use. This
+/// allows certificate rotation where the TLS context itself cannot be replaced. Each handshake uses
+/// the latest material, and established connections are not affected. Thread-safe.
 public final class SwappableTls implements TlsReloader.Use {
     private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
     private final AdvancedTlsX509TrustManager trust;
     private final SslProvider provider;
     private volatile PeerCheck peers = PeerCheck.NONE;
 
-    /// Begins with some material. Without a CA everybody is trusted, whatever is set later.
+    /// Creates the managers with their initial material. If that has no CA, every peer is trusted,
+    /// even after a later swap.
     ///
     /// @throws IOException if the platform refuses the material
     public SwappableTls(TlsMaterial material) throws IOException {
@@ -54,7 +56,7 @@ public final class SwappableTls implements TlsReloader.Use {
                 material.chain().toArray(X509Certificate[]::new), material.key());
     }
 
-    /// Asks what was set last.
+    /// A peer verifier that delegates to the latest peer rules.
     private final class Peers implements SslSocketAndEnginePeerVerifier {
         @Override
         public void verifyPeerCertificate(X509Certificate[] chain, String authType, Socket socket)
@@ -70,18 +72,20 @@ public final class SwappableTls implements TlsReloader.Use {
         }
     }
 
-    /// Answers with the current key and chain; to a handshake that began before a swap, with those from before.
+    /// Returns the key manager, which supplies the current key and chain. A handshake that began
+    /// before a swap still gets the previous ones.
     public X509ExtendedKeyManager keyManager() {
         return keys;
     }
 
-    /// Returns the TLS library that can sign with the first key. A context of it has to pass
-    /// [SignatureSchemes#acceptAll].
+    /// Returns the TLS library that can sign with the initial key. A context built with it must be
+    /// passed to [SignatureSchemes#acceptAll].
     public SslProvider provider() {
         return provider;
     }
 
-    /// Checks against the current CA, and that a server has the name that it was called by.
+    /// Returns the trust manager, which verifies peers against the current CA and checks a server's
+    /// host name.
     public X509ExtendedTrustManager trustManager() {
         return trust;
     }

@@ -4,24 +4,26 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The PEM files that an endpoint needs for TLS. All or none: an endpoint either has a [TlsFiles] or speaks plain text.
+/// The paths of the PEM files that an endpoint needs for TLS. There is no partial configuration: an
+/// endpoint either has a [TlsFiles] or uses plaintext.
 ///
 /// @param chain the node's certificate, leaf first, followed by its intermediates
 /// @param key the leaf's private key, unencrypted PKCS#8
-/// @param ca the certificates that a peer's certificate must chain up to; null: any will do, or none is asked for
-/// @param peers what else a peer's certificate has to be
+/// @param ca the certificates that a peer's certificate must chain up to; null if any certificate
+///     is accepted or none is requested
+/// @param peers further requirements for a peer's certificate
 public record TlsFiles(Path chain, Path key, @Nullable Path ca, PeerRules peers) {
     public TlsFiles {
         Objects.requireNonNull(chain, "chain");
         Objects.requireNonNull(key, "key");
     }
 
-    /// For peers with any certificate of the CA.
+    /// Creates a configuration that accepts any peer certificate signed by the CA.
     public TlsFiles(Path chain, Path key, @Nullable Path ca) {
         this(chain, key, ca, PeerRules.NONE);
     }
 
-    /// The same files for other peers.
+    /// Returns the same files with different peer rules.
     public TlsFiles towards(PeerRules others) {
         return new TlsFiles(chain, key, ca, others);
     }

@@ -36,18 +36,19 @@ import java.util.stream.Collectors;
 import javax.crypto.KeyAgreement;
 import org.jspecify.annotations.Nullable;
 
-/// What a [TlsFiles] contains, checked: the key belongs to the leaf, and the leaf is valid today.
-/// TLS libraries accept a key of another certificate and then fail every handshake, so the check comes
-/// before anything uses the files.
+/// The certificates and private key loaded from [TlsFiles]. Loading verifies that the key belongs
+/// to the leaf certificate and that the leaf is currently valid. TLS libraries accept a mismatched
+/// key and then fail every handshake, so this check runs before the files are used.
 ///
-/// @param chain leaf first; never empty
+/// @param chain the certificate chain, leaf first; never empty
 /// @param key the leaf's key
-/// @param ca empty: a peer's certificate may be any
-/// @param peers what else a peer's certificate has to be
+/// @param ca the trusted CA certificates; if empty, any peer certificate is accepted
+/// @param peers further checks of a peer's certificate
 public record TlsMaterial(
         List<X509Certificate> chain, PrivateKey key, List<X509Certificate> ca, PeerCheck peers) {
-    /// The type of the stores that TLS libraries want key and certificates in. These stores never leave the memory, so their
-    /// encryption protects nothing; that of the JDK's default type takes a start a fifth of a second.
+    /// The type of the key stores in which TLS libraries receive the key and certificates. These
+    /// stores exist only in memory, so their encryption protects nothing. The encryption of the
+    /// JDK's default type would add a fifth of a second to startup.
     static final String STORE = "JKS";
 
     private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
@@ -57,7 +58,7 @@ public record TlsMaterial(
 
     private static final Set<String> PORT_KEYS = Set.of("RSA", "EC", EDWARDS);
 
-    /// What else may stand in a file with certificates, such as their key.
+    /// Matches other PEM blocks that a certificate file may contain, such as the private key.
     private static final Pattern OTHER_BLOCK =
             Pattern.compile(
                     "-----BEGIN (?![A-Z0-9 ]*(?:CERTIFICATE|PKCS7))([A-Z0-9 ]+)-----.*?-----END \\1-----",
@@ -68,7 +69,7 @@ public record TlsMaterial(
         ca = List.copyOf(ca);
     }
 
-    /// Which of the files a problem is in.
+    /// Identifies the TLS file that a problem was found in.
     public enum Part {
         CHAIN,
         KEY,
@@ -76,7 +77,7 @@ public record TlsMaterial(
         REVOKED
     }
 
-    /// Something wrong with one of the files.
+    /// A problem with one of the TLS files: what was found, and what is allowed.
     public record Problem(Part part, String found, String allowed) {}
 
     /// Reads and checks the files.
@@ -94,12 +95,13 @@ public record TlsMaterial(
         return material;
     }
 
-    /// What is wrong with the files; empty if [#load(TlsFiles)] would succeed.
+    /// Returns the problems with the files. The list is empty if [#load(TlsFiles)] would succeed.
     public static List<Problem> problems(TlsFiles files) {
         return problems(files, false);
     }
 
-    /// What is wrong with the files for a port; empty if [PortTls] would take them.
+    /// Returns the problems with using the files for a listening port. The list is empty if
+    /// [PortTls] would accept them.
     public static List<Problem> portProblems(TlsFiles files) {
         return problems(files, true);
     }
@@ -120,7 +122,7 @@ public record TlsMaterial(
         return List.copyOf(problems);
     }
 
-    /// Whether the certificate is for servers, or doesn't say what it is for.
+    /// Returns whether the certificate allows server authentication or has no extended key usage.
     public boolean isForServers() throws IOException {
         try {
             List<String> usages = chain.getFirst().getExtendedKeyUsage();
@@ -130,17 +132,18 @@ public record TlsMaterial(
         }
     }
 
-    /// Whether a port can serve with the key. With any other the TLS library fails every handshake.
+    /// Returns whether a port can use the key's algorithm. With an unsupported one, the TLS library
+    /// fails every handshake.
     boolean fitsPort() {
         return PORT_KEYS.contains(key.getAlgorithm());
     }
 
-    /// Whether the key is Ed25519 or Ed448.
+    /// Returns whether the key is Ed25519 or Ed448.
     boolean hasEdwardsKey() {
         return key.getAlgorithm().equals(EDWARDS);
     }
 
-    /// The key, for messages about what a port can't serve with.
+    /// Describes the key for error messages about an unsupported algorithm.
     String keyForPort() {
         return "a key of algorithm "
                 + key.getAlgorithm()
@@ -252,7 +255,7 @@ public record TlsMaterial(
 
     private static @Nullable String text(Part part, Path file, List<Problem> problems) {
         try {
-            // PEM is ASCII; what stands around it may be anything.
+            // PEM is ASCII, but the surrounding text may have any encoding.
             return TextFiles.read(file, StandardCharsets.ISO_8859_1);
         } catch (NoSuchFileException e) {
             problems.add(
@@ -277,9 +280,12 @@ public record TlsMaterial(
                 : signsFor(key, publicKey);
     }
 
-    /// Multiplies the curve's generator by the private key, as Diffie-Hellman does, which gives the public key. What is multiplied is
-    /// the generator's mirror image, which gives the same x: for the generator itself the JDK first makes a table, which takes a start
-    /// longer than all else that it does with keys.
+    /// Returns whether an EC public key belongs to a private key. It uses Diffie-Hellman to
+    /// multiply the curve's generator by the private key, which yields the public key.
+    ///
+    /// The negated generator is used instead, which gives the same x coordinate. For the generator
+    /// itself the JDK first builds a table, which takes longer than all other key handling at
+    /// startup.
     private static boolean isPointOf(ECPrivateKey key, ECPublicKey publicKey)
             throws GeneralSecurityException {
         ECParameterSpec curve = publicKey.getParams();
@@ -300,7 +306,7 @@ public record TlsMaterial(
         return new BigInteger(1, product.generateSecret()).equals(publicKey.getW().getAffineX());
     }
 
-    /// Whether what the private key signs is what the public key verifies.
+    /// Returns whether the public key verifies a signature made with the private key.
     private static boolean signsFor(PrivateKey key, PublicKey publicKey)
             throws GeneralSecurityException {
         byte[] probe = "lattice".getBytes(StandardCharsets.US_ASCII);

@@ -18,15 +18,17 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Looks at the TLS files of a node's ports every few seconds and hands on what is in them when it has changed and is sound.
-/// Contents are compared rather than times, which a restored or renamed file may keep.
+/// Polls the TLS files of a node's ports every few seconds, and reloads them when they have changed
+/// and are valid. It compares contents rather than modification times, which a restored or renamed
+/// file may keep.
 ///
-/// Certificate and key are two files, so a rotation can be seen half done: what is broken is reported once it has stayed
-/// the same for two looks, and the port keeps what it had.
+/// The certificate and the key are separate files, so a poll can see a half-finished rotation.
+/// Invalid files are therefore reported only after two polls have found the same contents. The port
+/// keeps its previous certificate and key.
 ///
-/// All looks run on one thread of its own; files are registered before [#start].
+/// All polls run on one dedicated thread. Files must be registered before [#start].
 public final class TlsReloader implements AutoCloseable {
-    /// Between two looks. Two of them are far below the 30 s that a rotation may take.
+    /// The time between polls. Two intervals are far below the 30 s that a rotation may take.
     public static final Duration INTERVAL = Duration.ofSeconds(4);
 
     private static final Logger LOG = LoggerFactory.getLogger(TlsReloader.class);
@@ -37,48 +39,49 @@ public final class TlsReloader implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().name("lattice-tls").daemon().factory());
 
-    /// Where sound material goes.
+    /// A user of TLS material that is notified when valid material has been reloaded.
     @FunctionalInterface
     public interface Use {
-        /// Takes the material for connections from now on.
+        /// Uses this material for all subsequent connections.
         ///
-        /// @throws IOException if it can't; what was used before stays
+        /// @throws IOException if the material cannot be used; the previous material stays in
+        ///     effect
         void swap(TlsMaterial material) throws IOException;
     }
 
-    /// Follows nothing yet.
+    /// Creates a reloader with no files registered.
     ///
-    /// @param interval between two looks
+    /// @param interval the time between polls
     public TlsReloader(Duration interval) {
         this.interval = interval;
     }
 
-    /// Makes something of the files' material.
+    /// A factory that creates a [Use] from the initially loaded material.
     ///
-    /// @param <U> what is made
+    /// @param <U> the type of the created object
     @FunctionalInterface
     public interface Maker<U extends Use> {
-        /// Makes it.
+        /// Creates the object that uses the material.
         ///
         /// @throws IOException if the material can't be used
         U make(TlsMaterial material) throws IOException;
     }
 
-    /// Loads the files for a port, and follows them from now on.
+    /// Loads the TLS files of a port and registers them for polling.
     ///
-    /// @param port what the files are for, in logs
-    /// @param maker makes what uses the material, now and after each change
-    /// @throws IOException if the files aren't sound
+    /// @param port the port's name in log messages
+    /// @param maker creates the object that uses the initial material and receives each change
+    /// @throws IOException if the files are invalid
     public <U extends Use> U follow(String port, TlsFiles files, Maker<U> maker)
             throws IOException {
-        // Before loading: a change in between is seen as one.
+        // Take the digest before loading, so that a change in between is detected.
         String contents = contents(files);
         U use = maker.make(TlsMaterial.load(files));
         watched.add(new Watched(port, files, use, contents));
         return use;
     }
 
-    /// Begins to look.
+    /// Starts polling.
     public void start() {
         if (!watched.isEmpty()) {
             long nanos = interval.toNanos();
@@ -95,7 +98,7 @@ public final class TlsReloader implements AutoCloseable {
         thread.shutdownNow();
     }
 
-    /// A digest of all files, or what keeps one from being read.
+    /// Returns a digest of all files, or the error text if one cannot be read.
     private static String contents(TlsFiles files) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -115,16 +118,16 @@ public final class TlsReloader implements AutoCloseable {
         }
     }
 
-    /// One port's files.
+    /// The polling state of one port's TLS files.
     private static final class Watched {
         private final String port;
         private final TlsFiles files;
         private final Use use;
 
-        /// What was taken or refused last.
+        /// The digest of the contents that were last accepted or reported as invalid.
         private String settled;
 
-        /// What was found broken at the last look.
+        /// The digest of the contents that the last poll found invalid.
         private String suspect = "";
 
         Watched(String port, TlsFiles files, Use use, String contents) {

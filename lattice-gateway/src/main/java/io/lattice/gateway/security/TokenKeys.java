@@ -34,7 +34,7 @@ import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
 import org.bouncycastle.util.encoders.DecoderException;
 import org.jspecify.annotations.Nullable;
 
-/// Signs tokens and checks their signatures. Thread-safe.
+/// Holds the keys for JSON Web Tokens, and creates and verifies token signatures. Thread-safe.
 public final class TokenKeys {
     private static final byte[] PROBE = "lattice".getBytes(StandardCharsets.US_ASCII);
 
@@ -54,11 +54,14 @@ public final class TokenKeys {
         this.publicKey = publicKey;
     }
 
-    /// Reads the keys of a method.
+    /// Loads the keys for a signature algorithm.
     ///
-    /// @param privateKey in PEM; for HMAC the secret itself. Null: tokens can be checked only
-    /// @param publicKey in PEM, perhaps of a certificate; null: it follows from the private one
-    /// @throws GeneralSecurityException if they don't fit the method or each other; the message says why
+    /// @param privateKey a PEM file, or for HMAC a file with the raw secret. If null, tokens can
+    ///     only be verified
+    /// @param publicKey a PEM file with a public key or a certificate. If null, the public key is
+    ///     derived from the private key
+    /// @throws GeneralSecurityException if the keys do not match the algorithm or each other; the
+    ///     message says why
     public static TokenKeys load(
             SignMethod method, @Nullable Path privateKey, @Nullable Path publicKey)
             throws IOException, GeneralSecurityException {
@@ -165,12 +168,12 @@ public final class TokenKeys {
         }
     }
 
-    /// What tokens are signed with, and must be.
+    /// Returns the algorithm that signs tokens. Incoming tokens must use the same one.
     public SignMethod method() {
         return method;
     }
 
-    /// Whether there is a key to sign with.
+    /// Returns whether there is a key to sign with.
     public boolean canSign() {
         return secret != null || privateKey != null;
     }
@@ -206,7 +209,7 @@ public final class TokenKeys {
         return mac.doFinal(text);
     }
 
-    /// Whether a signature is right. One that isn't even a signature isn't.
+    /// Returns whether a signature is valid. A malformed signature yields false.
     public boolean verify(byte[] text, byte[] signed) {
         try {
             if (secret != null) {

@@ -1,7 +1,11 @@
-/// Transport security: the PEM files of a node and what must hold between them, following their changes, what the two ports
-/// make of them, who is refused for want of a certificate, and the certificates that `lattice init --dev` makes. Safe for any
-/// thread; changes are looked for on a thread of its own. Reads and writes only the files it is given, opens no socket and
-/// knows nothing of configuration keys.
+/// Transport security. This package loads and validates a node's PEM files, reloads them when they
+/// change, and builds the TLS contexts of the client port and the Raft port. It also refuses calls
+/// that lack a required certificate, holds the keys that sign auth tokens, and generates the
+/// certificates for `lattice init --dev`.
+///
+/// It can be used from any thread, and polls for file changes on a dedicated thread. It accesses
+/// only the PEM files that it is given, opens no sockets, and does not depend on configuration
+/// keys.
 @NullMarked
 package io.lattice.gateway.security;
 

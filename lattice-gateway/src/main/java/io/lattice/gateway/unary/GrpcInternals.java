@@ -13,7 +13,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.VarHandle;
 
-/// What the fast path needs of grpc-netty, which keeps it to itself. `UnaryCallsTest` fails if another version works differently.
+/// Gives the fast path for unary calls reflective access to private members of grpc-netty.
+/// `UnaryCallsTest` fails if another version of grpc-netty behaves differently.
 final class GrpcInternals {
     private static final MethodHandle METADATA;
     private static final MethodHandle HEADERS;
@@ -52,15 +53,17 @@ final class GrpcInternals {
 
     private GrpcInternals() {}
 
-    /// Fails the start if grpc-netty lacks a member: calling this runs the static initializer.
+    /// Runs the static initializer, so that startup fails if grpc-netty lacks a required member.
     static void resolve() {}
 
-    /// What the filters have made of a connection, once its settings have come.
+    /// Returns the connection's attributes as set by the transport filters. They are available once
+    /// the client's SETTINGS frame has arrived.
     static Attributes attributes(Http2ConnectionHandler grpc) {
         return (Attributes) ATTRIBUTES.get(grpc);
     }
 
-    /// Cuts off a client that pings often while it is sent nothing.
+    /// Returns gRPC's keepalive enforcer, which disconnects a client that pings too often while it
+    /// is sent no data.
     static KeepAliveEnforcer pings(Http2ConnectionHandler grpc) {
         return (KeepAliveEnforcer) PINGS.get(grpc);
     }
@@ -82,7 +85,7 @@ final class GrpcInternals {
     }
 
     static Http2Headers trailers(Status status, Metadata trailers, boolean headersSent) {
-        // A copy: services give the same to many calls.
+        // Copy the trailers, because services pass the same instance to many calls.
         Metadata all = new Metadata();
         all.merge(trailers);
         all.discardAll(InternalStatus.CODE_KEY);

@@ -27,19 +27,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Writes the responses of a connection's fast path, with one flush for all that are there.
+/// Writes the responses of one connection's fast-path calls (unary calls that bypass grpc-java) as
+/// HTTP/2 frames. Queued writes are batched into one flush.
 ///
-/// Any thread may [#execute]; all else belongs to the connection's event loop. What waits is bounded by the connection's streams and by
-/// what each may have on its way.
+/// Any thread may call [#execute]. Everything else is confined to the connection's event loop. The
+/// queue is bounded by the number of streams and by each stream's limit on unsent bytes.
 final class ResponseWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ResponseWriter.class);
 
-    /// A message that fits into one frame, whatever the client's settings are.
+    /// Maximum size of a message that fits into one frame, whatever the client's settings are.
     static final int SMALL_BYTES_MAX =
             Http2CodecUtil.MAX_FRAME_SIZE_LOWER_BOUND - PackedMessages.FRAME_HEADER_BYTES;
 
-    /// `:status: 200` and `content-type: application/grpc`, and `grpc-status: 0`, in forms of HPACK that neither read nor change the
-    /// connection's table (RFC 7541, 6.1 and 6.2.2).
+    /// The HPACK encoding of the headers `:status: 200` and `content-type: application/grpc`, and
+    /// below of the trailer `grpc-status: 0`. These encodings neither read nor change the
+    /// connection's dynamic table (RFC 7541, 6.1 and 6.2.2).
     private static final byte[] HEADERS =
             "\210\017\020\020application/grpc".getBytes(StandardCharsets.ISO_8859_1);
 
@@ -49,7 +51,8 @@ final class ResponseWriter {
     private static final int AROUND_BODY_BYTES =
             3 * Http2CodecUtil.FRAME_HEADER_LENGTH + HEADERS.length + TRAILERS.length;
 
-    /// Then the connection is flushed, and the loop's other connections have their turn.
+    /// Maximum writes per batch. After that the connection is flushed and yields the event loop to
+    /// other connections.
     private static final int WRITES_A_TURN_MAX = 128;
 
     private final Http2ConnectionHandler http2;
@@ -68,7 +71,8 @@ final class ResponseWriter {
         this.pings = GrpcInternals.pings(http2);
     }
 
-    /// Has the event loop run something that writes, in order, and never while it reads a frame.
+    /// Queues a write for the event loop. Writes run in order, and never while a frame is being
+    /// read.
     void execute(Runnable write) {
         writes.add(write);
         askForTurn();
@@ -113,12 +117,13 @@ final class ResponseWriter {
         return stream.state().localSideOpen() && !stream.isResetSent();
     }
 
-    /// Puts what gRPC has before a message that isn't compressed.
+    /// Appends the gRPC prefix of an uncompressed message.
     static ByteBuffer prefix(ByteBuffer body, int messageBytes) {
         return body.put((byte) 0).putInt(messageBytes);
     }
 
-    /// The client has set the size of HPACK's table. The next headers have to confirm it, which netty's encoder does.
+    /// Records that the client has set the HPACK table size. The next headers must acknowledge it,
+    /// so they have to go through netty's encoder.
     void tableResized() {
         tableSizeDue = true;
     }
@@ -127,7 +132,7 @@ final class ResponseWriter {
         return ctx.channel().isActive();
     }
 
-    /// Whether a small message may be written [#whole].
+    /// Returns whether a small message may be written with [#whole].
     boolean takesAtOnce(Http2Stream stream, byte[] message) {
         int body = PackedMessages.FRAME_HEADER_BYTES + message.length;
         return windows.windowSize(stream) >= body
@@ -136,7 +141,8 @@ final class ResponseWriter {
                 && !tableSizeDue;
     }
 
-    /// Writes the three frames of a success as one buffer, where netty's encoder takes six, and keeps the encoder's books.
+    /// Writes the three frames of a successful response as one buffer, where netty's encoder would
+    /// use six. Updates the flow-control window and stream state as the encoder would.
     void whole(Http2Stream stream, byte[] message, ChannelPromise written) {
         int body = PackedMessages.FRAME_HEADER_BYTES + message.length;
         ByteBuffer frames = ByteBuffer.allocate(AROUND_BODY_BYTES + body);

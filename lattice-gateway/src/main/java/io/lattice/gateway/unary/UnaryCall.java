@@ -20,16 +20,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A call of the fast path, as its service and the interceptors before it see it.
+/// The [ServerCall] that interceptors and the service see for a fast-path call, which is a unary
+/// call served directly from HTTP/2 frames without grpc-java's transport.
 ///
-/// Services answer from any thread, one at a time; the listener is told on the connection's event loop only.
+/// A service may respond from any thread, but from only one at a time. The listener is notified
+/// only on the connection's event loop.
 ///
-/// @param <Q> request
-/// @param <A> response
+/// @param <Q> the request type
+/// @param <A> the response type
 final class UnaryCall<Q, A> extends ServerCall<Q, A> {
     private static final Logger LOG = LoggerFactory.getLogger(UnaryCall.class);
 
-    /// As grpc-java has it.
+    /// The status that grpc-java returns when a service throws.
     private static final Status THROWN =
             Status.UNKNOWN.withDescription("Application error processing RPC");
 
@@ -41,7 +43,7 @@ final class UnaryCall<Q, A> extends ServerCall<Q, A> {
     private volatile boolean wanted;
     private volatile boolean cancelled;
 
-    // Of the event loop.
+    // Confined to the event loop.
     private volatile @Nullable Listener<Q> listener;
     private @Nullable Q request;
     private @Nullable Future<?> timeout;
@@ -63,12 +65,14 @@ final class UnaryCall<Q, A> extends ServerCall<Q, A> {
         return response;
     }
 
-    /// Has the call cancelled unless it is over in time.
+    /// Cancels the call when its deadline passes.
     void limit(long nanos) {
         timeout = writer.schedule(response::timeOut, nanos);
     }
 
-    /// @param message the encoded request, which is only read here
+    /// Starts the call and parses its request.
+    ///
+    /// @param message the encoded request, which is not retained after this method returns
     void start(Metadata headers, ByteBuf message) {
         tracer.inboundMessage(0);
         tracer.inboundWireSize(message.readableBytes());
@@ -111,7 +115,7 @@ final class UnaryCall<Q, A> extends ServerCall<Q, A> {
         response.abort(THROWN);
     }
 
-    /// The stream has ended, however that came.
+    /// Notifies the listener and the tracer that the stream has closed, for whatever reason.
     void streamClosed() {
         if (timeout != null) {
             timeout.cancel(false);

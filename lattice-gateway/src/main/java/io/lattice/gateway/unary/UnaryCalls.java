@@ -23,16 +23,18 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Picks the calls for the fast path out of a connection's frames: those whose whole request is in one frame that was read together with
-/// the head. A head is held back until that is known. All other frames go on to the listener that was there.
+/// An HTTP/2 frame listener that selects the calls for the fast path, which serves unary calls
+/// without grpc-java's transport. A call qualifies if its whole request is in one DATA frame that
+/// was read together with its headers. The headers are held back until that is known. All other
+/// frames are passed to the previously installed listener.
 ///
-/// Belongs to the connection's event loop.
+/// Confined to the connection's event loop.
 public final class UnaryCalls extends Http2FrameListenerDecorator {
     private final UnaryMethods methods;
     private final Http2ConnectionHandler http2;
     private final Http2Connection.PropertyKey callKey;
 
-    /// By stream, so no more than the connection may have streams.
+    /// The held headers by stream ID. The connection's stream limit bounds the size.
     private final IntObjectMap<Head> held = new IntObjectHashMap<>(4);
 
     private boolean releaseDue;
@@ -40,7 +42,7 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
     private @Nullable ResponseWriter writer;
     private @Nullable Attributes attributes;
 
-    /// The response of the call that is just beginning; null in between.
+    /// The stream control of the call that is currently starting, or null.
     private @Nullable StreamControl beginning;
 
     private record Head(ServerMethodDefinition<?, ?> method, Http2Headers headers) {}
@@ -52,7 +54,8 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
         this.callKey = http2.connection().newKey();
     }
 
-    /// Puts it before the listener of a connection of gRPC's that hasn't begun.
+    /// Installs the fast path in front of the frame listener of a gRPC connection that has not
+    /// started.
     public static void install(UnaryMethods methods, Http2ConnectionHandler grpc) {
         UnaryCalls calls = new UnaryCalls(methods, grpc);
         grpc.decoder().frameListener(calls);
@@ -118,7 +121,9 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
         return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
 
-    /// @return false if the call is left to gRPC, which refuses a timeout that can't be read
+    /// Starts a call on the fast path.
+    ///
+    /// @return false if the timeout is malformed; the call is then left to gRPC, which refuses it
     private boolean start(ChannelHandlerContext ctx, int streamId, Head head, ByteBuf body) {
         Metadata headers = GrpcInternals.metadata(head.headers());
         Long timeoutNanos;
@@ -165,7 +170,7 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
         return attributes;
     }
 
-    /// Passes a stream's head on, if it is held.
+    /// Passes a stream's headers to the next listener if they are being held.
     private void release(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
         Head head = held.remove(streamId);
         if (head != null) {
@@ -181,7 +186,8 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
         }
     }
 
-    /// All that has come is read: requests that are still missing may never come.
+    /// Passes on all held headers once the available input has been read, because the missing
+    /// requests may never arrive.
     private void releaseAll(ChannelHandlerContext ctx) {
         releaseDue = false;
         if (held.isEmpty()) {

@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The methods that the fast path serves, for all connections of a port. Immutable.
+/// The table of unary gRPC methods that may use the fast path, which serves calls directly from
+/// HTTP/2 frames. All connections of a port share it. Immutable.
 public final class UnaryMethods {
     private static final AsciiString GRPC = AsciiString.cached(GrpcUtil.CONTENT_TYPE_GRPC);
     private static final AsciiString ENCODING = AsciiString.cached(GrpcUtil.MESSAGE_ENCODING);
@@ -26,9 +27,12 @@ public final class UnaryMethods {
     private final ServerStreamTracer.Factory tracers;
     private final int messageBytesMax;
 
-    /// @param services whose unary methods are served. They hear of a cancelled call by its listener only, not by the `Context`
-    /// @param tracers is told of every call
-    /// @param messageBytesMax largest encoded request
+    /// Indexes the unary methods of the given services.
+    ///
+    /// @param services the services to serve. They learn of a cancellation only through the call's
+    ///     listener, not through the `Context`
+    /// @param tracers creates a tracer for every call
+    /// @param messageBytesMax the maximum size of an encoded request
     public UnaryMethods(
             List<ServerServiceDefinition> services,
             ServerStreamTracer.Factory tracers,
@@ -46,7 +50,8 @@ public final class UnaryMethods {
         }
     }
 
-    /// The method that a request asks for; null if it isn't served here, or if gRPC has more to do with the head than to pass it on.
+    /// Returns the requested method. Returns null if the fast path does not serve it, or if the
+    /// request has headers that gRPC must process itself.
     @Nullable ServerMethodDefinition<?, ?> find(Http2Headers head) {
         ServerMethodDefinition<?, ?> method =
                 head.path() instanceof AsciiString path ? byPath.get(path) : null;
@@ -60,7 +65,7 @@ public final class UnaryMethods {
                 : null;
     }
 
-    /// Whether a body is exactly one message, neither compressed nor too large.
+    /// Returns whether a body is exactly one uncompressed message within the size limit.
     boolean isOneMessage(ByteBuf body) {
         int length = body.readableBytes() - PackedMessages.FRAME_HEADER_BYTES;
         return length >= 0

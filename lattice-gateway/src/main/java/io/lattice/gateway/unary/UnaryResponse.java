@@ -18,13 +18,15 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// What a call of the fast path answers, on its way from the service's thread to the connection's event loop. A small message waits for
-/// the end of the call, so that all leaves as one buffer. Others leave in chunks, under HTTP/2's flow control.
+/// Carries the response of a fast-path call (a unary call that bypasses grpc-java) from the
+/// service's thread to the connection's event loop. A small message is held until the call ends, so
+/// that headers, message and trailers are written as one buffer. A larger message is sent in
+/// chunks, subject to HTTP/2 flow control.
 final class UnaryResponse implements StreamControl {
-    /// Beyond so many bytes on their way the client doesn't take data. The same as gRPC's.
+    /// The number of unsent bytes at which the call stops being writable. The same as in gRPC.
     private static final int UNSENT_BYTES_MAX = 32 << 10;
 
-    /// Each chunk is freed when it has left, so a slow client keeps less memory.
+    /// Maximum chunk size. Each chunk is freed once it is sent, so a slow client holds less memory.
     private static final int CHUNK_BYTES_MAX = 64 << 10;
 
     private final ResponseWriter writer;
@@ -33,17 +35,19 @@ final class UnaryResponse implements StreamControl {
     private final AtomicLong unsentBytes = new AtomicLong();
     private volatile boolean ended;
 
-    // Of the service, which the event loop follows.
+    // Written by the service's thread before the event loop reads them.
     private @Nullable Metadata headers;
     private byte @Nullable [] small;
 
-    // Of the event loop.
+    // Confined to the event loop.
     private boolean headersWritten;
     private @Nullable ChannelFuture last;
     private Status given = Status.UNKNOWN;
     private boolean timedOut;
 
-    /// @param onRoom run on the event loop when the client has taken most of what was on its way
+    /// Creates the response for a stream.
+    ///
+    /// @param onRoom runs on the event loop when the unsent bytes drop below the limit again
     UnaryResponse(ResponseWriter writer, Http2Stream stream, Runnable onRoom) {
         this.writer = writer;
         this.stream = stream;
@@ -54,7 +58,7 @@ final class UnaryResponse implements StreamControl {
         headers = sent;
     }
 
-    /// Takes the message, and returns its encoded length.
+    /// Accepts the response message and returns its encoded length.
     int message(MessageLite message) {
         int length = message.getSerializedSize();
         if (length <= ResponseWriter.SMALL_BYTES_MAX) {
@@ -69,7 +73,7 @@ final class UnaryResponse implements StreamControl {
         return length;
     }
 
-    /// The same for one that is written later.
+    /// Accepts a response message whose content is written later, and returns its encoded length.
     int message(LongMessage message) {
         message.openProtobuf(new Chunks(message.length()));
         return message.length();
@@ -77,13 +81,13 @@ final class UnaryResponse implements StreamControl {
 
     void end(Status status, Metadata trailers) {
         ended = true;
-        // Not kept while the client takes its time.
+        // Clear the field, so that a slow client does not keep the message in memory.
         byte[] message = small;
         small = null;
         writer.execute(() -> writeEnd(message, status, trailers));
     }
 
-    /// Ends it without the service, which may still be answering.
+    /// Ends the call independently of the service, which may still be responding.
     void abort(Status status) {
         ended = true;
         writer.execute(() -> writeEnd(null, status, new Metadata()));
@@ -97,12 +101,12 @@ final class UnaryResponse implements StreamControl {
         return !ended && unsentBytes.get() < UNSENT_BYTES_MAX;
     }
 
-    /// Whether all of it was handed to the kernel. On the event loop.
+    /// Returns whether the whole response was handed to the kernel. Must run on the event loop.
     boolean hasLeft() {
         return last != null && last.isSuccess();
     }
 
-    /// How the call has ended for its client. On the event loop.
+    /// Returns the call's final status as the client sees it. Must run on the event loop.
     Status outcome() {
         if (hasLeft()) {
             return given;
@@ -113,7 +117,7 @@ final class UnaryResponse implements StreamControl {
         return writer.isConnected() ? Status.CANCELLED : Status.UNAVAILABLE;
     }
 
-    /// On the event loop.
+    /// Resets the stream because the deadline has passed. Must run on the event loop.
     void timeOut() {
         timedOut = true;
         writer.execute(() -> writer.reset(stream, Http2Error.CANCEL));
@@ -121,7 +125,7 @@ final class UnaryResponse implements StreamControl {
 
     @Override
     public void flush() {
-        // Each chunk leaves when it is full.
+        // Each chunk is sent as soon as it is full.
     }
 
     @Override
@@ -158,7 +162,8 @@ final class UnaryResponse implements StreamControl {
         writer.trailers(stream, GrpcInternals.trailers(status, trailers, headersWritten), finish());
     }
 
-    /// Before the last write, within which the stream may close.
+    /// Creates the promise for the last write. It is stored first, because the stream may close
+    /// during that write.
     private ChannelPromise finish() {
         ChannelPromise written = writer.newPromise();
         last = written;
@@ -192,7 +197,8 @@ final class UnaryResponse implements StreamControl {
         }
     }
 
-    /// Takes a message whose length is known, and sends each chunk when it is full; the last one is as long as what is left.
+    /// An output stream that splits a message of known length into chunks and sends each chunk when
+    /// it is full. The last chunk is sized to the remaining bytes.
     private final class Chunks extends OutputStream {
         private long left;
         private ByteBuffer chunk;

@@ -1,5 +1,8 @@
-/// The fast path of the client port: gRPC calls with one small request are served straight from netty's HTTP/2, by the same services and
-/// interceptors as all others. Whatever is unusual is left to grpc-java, and so is the connection. Event loops run it. Knows no service.
+/// The fast path of the client port. It serves gRPC calls that have one small request directly from
+/// netty's HTTP/2 frames, using the same services and interceptors as all other calls. grpc-java
+/// still manages the connection and handles every unusual call.
+///
+/// The code runs on event loops and does not depend on any particular service.
 @NullMarked
 package io.lattice.gateway.unary;
 

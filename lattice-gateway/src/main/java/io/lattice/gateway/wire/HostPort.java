@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// A network address as it stands in the configuration: a host name or a numeric address, and a port.
-/// Nothing is resolved before [#toSocketAddress()].
+/// A network address as written in the configuration: a host name or numeric address, and a port.
+/// Names are not resolved until [#toSocketAddress()] is called.
 ///
 /// @param host name, IPv4 address, or IPv6 address in its shortest form, without brackets
 /// @param port 1 to 65535
@@ -35,14 +35,15 @@ public record HostPort(String host, int port) {
         }
     }
 
-    /// The one form of an IPv6 address that all its forms become.
+    /// Returns the canonical form of an IPv6 address.
     private static String shortest(String host) {
         String address = withoutZone(host);
         return InetAddresses.toAddrString(InetAddresses.forString(address))
                 + host.substring(address.length());
     }
 
-    /// Only IPv6 has zones, and some of its forms are IPv4 addresses.
+    /// Returns whether the host is an IP address. Only IPv6 addresses may have a zone, and some
+    /// IPv6 notations denote IPv4 addresses.
     private static boolean isNumeric(String host) {
         String address = withoutZone(host);
         return InetAddresses.isInetAddress(address)
@@ -55,7 +56,7 @@ public record HostPort(String host, int port) {
         return zone < 0 ? host : host.substring(0, zone);
     }
 
-    /// Reads `host:port` or `[ipv6]:port`.
+    /// Parses `host:port` or `[ipv6]:port`.
     ///
     /// @return null if the text has another form or the port is out of range
     public static @Nullable HostPort parse(String text) {
@@ -74,21 +75,22 @@ public record HostPort(String host, int port) {
         return new HostPort(bracketed != null ? bracketed : matcher.group(2), port);
     }
 
-    /// The address in an http or https URL, which may have a host that Java takes for none: names of containers have underscores.
+    /// Returns the address in an http or https URL. It also accepts hosts that [URI] does not
+    /// recognize, such as container names with underscores.
     ///
-    /// @return null if it is another URL, or names no port
+    /// @return null if the URL has another scheme or no port
     public static @Nullable HostPort of(URI url) {
         boolean http = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
         String authority = url.getRawAuthority();
         return http && authority != null ? parse(authority) : null;
     }
 
-    /// Whether a socket bound here listens on every interface.
+    /// Returns whether a socket bound to this address listens on every interface.
     public boolean isWildcard() {
         return host.equals("0.0.0.0") || host.equals("::");
     }
 
-    /// Whether this is an address that only this machine can reach. Decided by the text: a name other
+    /// Returns whether only this machine can reach the address. Nothing is resolved: any name other
     /// than `localhost` counts as reachable from elsewhere.
     public boolean isLoopback() {
         return host.startsWith("127.")
@@ -96,14 +98,14 @@ public record HostPort(String host, int port) {
                 || host.toLowerCase(Locale.ROOT).equals("localhost");
     }
 
-    /// Whether sockets bound to both addresses would collide: the same port on the same host, or on
-    /// any host if one of them is a wildcard.
+    /// Returns whether sockets bound to both addresses would collide. They do if the ports are
+    /// equal and either the hosts are equal or one is a wildcard.
     public boolean collidesWith(HostPort other) {
         return port == other.port
                 && (host.equalsIgnoreCase(other.host) || isWildcard() || other.isWildcard());
     }
 
-    /// Whether both are the same port of the same host; names don't care about case.
+    /// Returns whether host and port are equal. Host names are compared case-insensitively.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof HostPort(String otherHost, int otherPort)
@@ -116,12 +118,13 @@ public record HostPort(String host, int port) {
         return 31 * host.toLowerCase(Locale.ROOT).hashCode() + port;
     }
 
-    /// As others may know it: to them a zone, which names an interface of this machine, means nothing.
+    /// Returns the address for use by other machines. It omits the IPv6 zone, which names a local
+    /// interface and is meaningless elsewhere.
     public HostPort fromElsewhere() {
         return new HostPort(withoutZone(host), port);
     }
 
-    /// The address for a socket.
+    /// Resolves this address to a socket address.
     ///
     /// @throws IOException if the host name can't be resolved
     public InetSocketAddress toSocketAddress() throws IOException {
@@ -132,7 +135,7 @@ public record HostPort(String host, int port) {
         return address;
     }
 
-    /// The addresses for as many sockets.
+    /// Resolves each address to a socket address.
     ///
     /// @throws IOException if a host name can't be resolved
     public static List<InetSocketAddress> toSocketAddresses(List<HostPort> addresses)
@@ -144,7 +147,7 @@ public record HostPort(String host, int port) {
         return sockets;
     }
 
-    /// The form that [#parse(String)] reads.
+    /// Returns the address in the form that [#parse(String)] accepts.
     @Override
     public String toString() {
         return HostAndPort.fromParts(host, port).toString();

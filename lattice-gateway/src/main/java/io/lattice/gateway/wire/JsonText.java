@@ -4,14 +4,15 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.util.JsonFormat;
 
-/// How messages look in JSON: names as in the wire definitions, no blanks, and nothing that is absent.
+/// Prints protobuf messages as JSON, with the field names of the `.proto` files, without
+/// whitespace, and without unset fields.
 public final class JsonText {
     private static final JsonFormat.Printer PRINTER =
             JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
 
     private JsonText() {}
 
-    /// A message as an object of JSON.
+    /// Returns a message as a JSON object.
     public static String of(MessageOrBuilder message) {
         try {
             return PRINTER.print(message);

@@ -9,41 +9,47 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A response that is written after it was given to its call, part by part while the client takes it. Only its length is known
-/// before.
+/// A placeholder for a large response whose content is written incrementally, as the client reads
+/// it. Only the length is known when the placeholder is passed to the call.
 ///
-/// gRPC frames a message with its length, and then has the message's stream write into the buffers of the connection. This one
-/// keeps the way there for later. What it writes counts for the call's `isReady` as other messages do, but gRPC holds it back until
-/// the call ends: whoever writes asks for a flush, too ([StreamControl]). `LongAnswersTest` fails if another version of grpc-java works differently.
+/// gRPC writes a message's length prefix and then asks the message to write itself to an output
+/// stream over the connection's buffers. This class saves that stream and writes to it later. The
+/// written bytes affect the call's `isReady` like those of any message. However, gRPC does not
+/// flush them until the call ends, so the writer must request flushes through [StreamControl].
+///
+/// `LongAnswersTest` fails if another version of grpc-java behaves differently.
 public final class LongMessage {
-    /// Longer ones can't be framed.
+    /// The maximum length that gRPC can frame.
     public static final int BYTES_MAX = Integer.MAX_VALUE - PackedMessages.FRAME_HEADER_BYTES;
 
     private final int length;
     private @Nullable OutputStream protobuf;
     private @Nullable Consumer<String> json;
 
-    /// @param length in protobuf's encoding, bytes
+    /// Creates a placeholder for a message.
+    ///
+    /// @param length the length of the protobuf encoding in bytes
     public LongMessage(int length) {
         this.length = length;
     }
 
-    /// In protobuf's encoding, bytes.
+    /// Returns the length of the protobuf encoding in bytes.
     public int length() {
         return length;
     }
 
-    /// Has it written in protobuf's encoding; called by a call that frames it by itself.
+    /// Sets the target for protobuf output. Used by calls that do their own gRPC framing.
     public void openProtobuf(OutputStream target) {
         protobuf = target;
     }
 
-    /// Has it written as JSON; called by a call that answers so.
+    /// Sets the target for JSON output. Used by calls that respond in JSON.
     public void openJson(Consumer<String> target) {
         json = target;
     }
 
-    /// What writes the parts in the form that the call wants; to be asked once the call has the message.
+    /// Returns a writer for the format that the call selected, created by the matching function.
+    /// Must be called after the message has been passed to the call.
     public <W> W writer(
             Function<OutputStream, W> inProtobuf, Function<Consumer<String>, W> inJson) {
         if (json != null) {
@@ -55,7 +61,7 @@ public final class LongMessage {
         return inProtobuf.apply(protobuf);
     }
 
-    /// The marshaller of a method whose responses may be long messages, too.
+    /// Wraps a response marshaller so that it also accepts a [LongMessage].
     public static <T> Marshaller<T> marshaller(Marshaller<T> plain) {
         return new Responses<>(plain);
     }
@@ -74,7 +80,8 @@ public final class LongMessage {
         }
     }
 
-    /// Announces the message and writes nothing yet.
+    /// An input stream that reports the message's length to gRPC and captures the target stream
+    /// without writing to it.
     private final class DeferredStream extends InputStream implements KnownLength, Drainable {
         @Override
         public int available() {

@@ -3,22 +3,24 @@ package io.lattice.gateway.wire;
 import io.grpc.Attributes;
 import io.netty.util.concurrent.FastThreadLocal;
 
-/// Sends several gRPC messages as one: what a message costs on its way to the socket (a command, a buffer, a promise, an entry
-/// of the flow control) is paid once for all of them. The client can't tell.
+/// Sends several gRPC messages in a single write, so that the per-message overhead (a write
+/// command, a buffer, a promise and a flow-control entry) is paid only once. The client receives
+/// ordinary separate messages.
 ///
-/// gRPC frames a message with its length and then copies what the message's stream drains. A packed message announces its
-/// first part only, and drains the other parts behind it, each with a frame header of its own. gRPC allocates a buffer for
-/// what was announced and takes no more than fits, so the room for the rest is asked for here and granted by
-/// [RoomyAllocator], on the same thread within the same call.
+/// gRPC writes a message's length prefix and then copies whatever the message's stream drains. A
+/// packed message reports only the length of its first message, and then drains the others after
+/// it, each with its own prefix. gRPC allocates a buffer for the reported length and accepts no
+/// more than fits. This class therefore records the full size in a thread-local, and
+/// [RoomyAllocator] enlarges the buffer during the same send.
 ///
-/// Works where [#POSSIBLE] says so. `WatchServiceTest` and `PackedMessagesTest` fail if another version of grpc-java works
-/// differently.
+/// Packing works only on calls that have the [#POSSIBLE] attribute. `WatchServiceTest` and
+/// `PackedMessagesTest` fail if another version of grpc-java behaves differently.
 public final class PackedMessages {
-    /// Whether a call's connection takes packed messages; an attribute of the call.
+    /// A call attribute that is true if the call's connection supports packed messages.
     public static final Attributes.Key<Boolean> POSSIBLE =
             Attributes.Key.create("lattice-packed-messages");
 
-    /// Bytes before each message: whether it is compressed, and its length.
+    /// The size of the prefix of each gRPC message: a compression flag and the length.
     public static final int FRAME_HEADER_BYTES = 5;
 
     private static final FastThreadLocal<PackedMessages> OF_THREAD =
@@ -37,9 +39,9 @@ public final class PackedMessages {
 
     /// Runs `send`, which sends one packed message.
     ///
-    /// @param firstBytes of the first message, without its frame header
-    /// @param furtherMessages behind it
-    /// @param furtherBytes of those, with their frame headers
+    /// @param firstBytes the size of the first message, without its prefix
+    /// @param furtherMessages the number of messages after the first
+    /// @param furtherBytes the total size of those messages, including their prefixes
     public static void send(int firstBytes, int furtherMessages, int furtherBytes, Runnable send) {
         PackedMessages packed = OF_THREAD.get();
         packed.room = FRAME_HEADER_BYTES + firstBytes + furtherBytes;
@@ -54,17 +56,18 @@ public final class PackedMessages {
         }
     }
 
-    /// Messages behind the one that this thread is just sending.
+    /// Returns the number of messages packed after the one that this thread is sending.
     public static int furtherMessages() {
         return OF_THREAD.get().furtherMessages;
     }
 
-    /// Bytes behind the message that this thread is just sending.
+    /// Returns the number of bytes packed after the message that this thread is sending.
     public static int furtherBytes() {
         return OF_THREAD.get().furtherBytes;
     }
 
-    /// Room that the next buffer of this thread must have, once; 0 for no more than it is asked for.
+    /// Returns and clears the capacity required of this thread's next buffer. Zero means that the
+    /// requested capacity is enough.
     static int takeRoom() {
         PackedMessages packed = OF_THREAD.get();
         int room = packed.room;

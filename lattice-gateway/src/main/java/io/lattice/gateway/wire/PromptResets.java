@@ -9,10 +9,11 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2LifecycleManager;
 import io.netty.handler.codec.http2.Http2Stream;
 
-/// Ends a stream as soon as it is reset, and so frees what waits on it. netty would keep that until the reset has left, which it never does
-/// to a client that reads nothing.
+/// Closes an HTTP/2 stream as soon as the server resets it, which frees the stream's queued data.
+/// netty would keep that data until the RST_STREAM frame has been sent, which never happens if the
+/// client does not read.
 ///
-/// Belongs to the connection's event loop.
+/// Confined to the connection's event loop.
 public final class PromptResets implements Http2LifecycleManager {
     private final Http2ConnectionHandler http2;
 
@@ -20,13 +21,15 @@ public final class PromptResets implements Http2LifecycleManager {
         this.http2 = http2;
     }
 
-    /// For the resets of gRPC and netty, as at a deadline. Call it after the connection has begun: netty puts its own manager in
-    /// place at the beginning.
+    /// Applies this behavior to resets issued by gRPC and netty, for example at a deadline. Must be
+    /// called after the connection has started, because netty installs its own manager at the
+    /// start.
     public static void install(Http2ConnectionHandler http2) {
         http2.encoder().lifecycleManager(new PromptResets(http2));
     }
 
-    /// Resets a stream, past the encoder, which would hold that against the client. Doesn't flush.
+    /// Resets a stream. Bypasses the encoder, which would count the reset against the client. Does
+    /// not flush.
     public static void reset(
             Http2ConnectionHandler http2,
             ChannelHandlerContext ctx,

@@ -5,8 +5,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.concurrent.FastThreadLocal;
 
-/// Records when an event loop last read from a socket. Every request that the loop handles had arrived by
-/// then, however long it took to decrypt and parse it. Stands first in a connection's pipeline.
+/// A netty handler that records when each event loop last read from a socket. Every request that
+/// the loop is handling had arrived by that time, however long it took to decrypt and parse. The
+/// handler comes first in a connection's pipeline.
 @ChannelHandler.Sharable
 public final class ReadTime extends ChannelInboundHandlerAdapter {
     public static final ReadTime HANDLER = new ReadTime();

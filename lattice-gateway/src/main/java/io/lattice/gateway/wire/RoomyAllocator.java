@@ -4,13 +4,17 @@ import io.lattice.raft.connections.ReportingAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 
-/// Gives the first buffer of a packed message the room that the whole of it needs. Other messages get buffers of moderate size: each leaves
-/// when it is full, so a slow client keeps less memory.
+/// A buffer allocator that adjusts the size of gRPC's outbound message buffers. For a packed
+/// message (several messages sent as one, see [PackedMessages]), it enlarges the first buffer to
+/// hold all of them. For other messages it caps buffers at 128 KiB. Each buffer is sent when it is
+/// full, so a slow client holds less memory.
 public final class RoomyAllocator extends ReportingAllocator {
-    /// gRPC asks for up to 1 MiB, and takes less.
+    /// Maximum size of a message buffer. gRPC requests up to 1 MiB but accepts a smaller buffer.
     private static final int BUFFER_BYTES_MAX = 128 << 10;
 
-    /// @param pool that all connections share
+    /// Creates an allocator for one connection.
+    ///
+    /// @param pool the allocator that all connections share
     public RoomyAllocator(ByteBufAllocator pool) {
         super(pool);
     }

@@ -4,34 +4,38 @@ import io.grpc.Attributes;
 import io.netty.handler.codec.http2.Http2Error;
 import java.util.function.Supplier;
 
-/// What a call whose answer takes long needs of its connection, and gRPC doesn't offer. Any thread.
+/// Lets a call with a long-running response flush its connection and reset its stream, which gRPC's
+/// API does not offer. May be used from any thread.
 public interface StreamControl {
-    /// Gives the control of a call to whoever takes it in, while it begins; an attribute of calls.
+    /// The call attribute that supplies the call's control. The supplier may only be invoked while
+    /// the call is starting.
     Attributes.Key<Supplier<StreamControl>> OF_CALL = Attributes.Key.create("lattice-stream");
 
-    /// For calls that need none.
+    /// A control that does nothing, for calls that need none.
     StreamControl NONE =
             new StreamControl() {
                 @Override
                 public void flush() {
-                    // Everything leaves at once.
+                    // Writes are not buffered.
                 }
 
                 @Override
                 public void reset(boolean again) {
-                    // Nothing waits.
+                    // There is no unsent data.
                 }
             };
 
-    /// Has the connection send what was written.
+    /// Flushes the data that has been written to the connection.
     void flush();
 
-    /// Drops what the client doesn't take. After a call has ended with an error: the client would hear of that behind it only.
+    /// Resets the stream and discards the data that the client has not read. Use it after closing a
+    /// call with an error, which the client would otherwise receive only after that data.
     ///
-    /// @param again whether the client is to take it for UNAVAILABLE, and to ask again, rather than for RESOURCE_EXHAUSTED
+    /// @param again true if the client should see UNAVAILABLE and retry, false for
+    ///     RESOURCE_EXHAUSTED
     void reset(boolean again);
 
-    /// What a stream of HTTP/2 is [#reset] with.
+    /// Returns the HTTP/2 error code that [#reset] uses.
     static Http2Error error(boolean again) {
         return again ? Http2Error.REFUSED_STREAM : Http2Error.ENHANCE_YOUR_CALM;
     }
