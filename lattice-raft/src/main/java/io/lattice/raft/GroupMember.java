@@ -359,7 +359,7 @@ public final class GroupMember {
         }
         boolean[] waiting = {false};
         guarded(
-                "a look at what waits failed",
+                "checking the pending requests failed",
                 () -> {
                     waiting[0] = handle.readIndex().tick(now);
                     waiting[0] |= handle.proposer().tick(now);

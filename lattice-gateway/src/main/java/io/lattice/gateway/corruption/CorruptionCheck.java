@@ -177,7 +177,7 @@ public final class CorruptionCheck implements AutoCloseable {
                 compare(tenant);
             } catch (ExecutionException | RejectedExecutionException e) {
                 if (e.getCause() instanceof StoreUnavailableException) {
-                    LOG.debug("not comparing: a snapshot is taken up, or the node stops", e);
+                    LOG.debug("not comparing: a snapshot is being installed, or the node is stopping", e);
                 } else {
                     LOG.warn("tenant {} can't be compared, it is tried again", tenant.name(), e);
                     giveUpLeadershipIfDamaged(e);
@@ -218,7 +218,7 @@ public final class CorruptionCheck implements AutoCloseable {
             return view.alarms(tenant.keyspace()).stream()
                     .anyMatch(alarm -> alarm.getAlarm() == AlarmType.CORRUPT);
         } catch (StoreUnavailableException e) {
-            LOG.debug("a snapshot is taken up, or the node stops", e);
+            LOG.debug("a snapshot is being installed, or the node is stopping", e);
             return true;
         }
     }

@@ -132,7 +132,7 @@ final class MemberHashes implements DataHasher {
                     .setWithheld(!served)
                     .build();
         } catch (StoreUnavailableException e) {
-            LOG.debug("data isn't hashed while a snapshot is taken up", e);
+            LOG.debug("data is not hashed while a snapshot is being installed", e);
             return UNKNOWN;
         }
     }

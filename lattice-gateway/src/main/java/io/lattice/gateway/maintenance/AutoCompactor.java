@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /// this node is the leader. It proposes the same command as a client's `Compact` request, and its
 /// log messages match etcd's.
 ///
-/// An instance is started once and stopped once. Polls run on one thread at a time.
+/// [#poll] must be called by one thread at a time.
 public final class AutoCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
 

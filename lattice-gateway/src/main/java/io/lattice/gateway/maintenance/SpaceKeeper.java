@@ -42,8 +42,7 @@ import org.slf4j.LoggerFactory;
 /// the leader's. A follower therefore reclaims space before it trusts its own measurement, unless
 /// the alarm confirms the measurement.
 ///
-/// An instance is started once and stopped once. Polls run on one thread, and reclaiming runs on
-/// another.
+/// [#poll] must be called by one thread at a time. Reclaiming runs on a thread of its own.
 public final class SpaceKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceKeeper.class);
 

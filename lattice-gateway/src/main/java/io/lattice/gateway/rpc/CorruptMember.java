@@ -72,7 +72,7 @@ public final class CorruptMember implements ServerInterceptor {
                                     .setAlarm(AlarmType.CORRUPT)
                                     .build());
         } catch (StoreUnavailableException e) {
-            LOG.trace("whoever reads will hear that there is no store now", e);
+            LOG.trace("the store is unavailable; the read itself will report that", e);
             return false;
         }
     }

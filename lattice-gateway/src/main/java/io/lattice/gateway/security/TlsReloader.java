@@ -147,7 +147,7 @@ public final class TlsReloader implements AutoCloseable {
                 TlsMaterial material = TlsMaterial.load(files);
                 use.swap(material);
                 LOG.info(
-                        "{}: certificate {} taken up, valid until {}",
+                        "{}: loaded certificate {}, valid until {}",
                         port,
                         files.chain(),
                         material.chain().getFirst().getNotAfter().toInstant());
@@ -159,7 +159,7 @@ public final class TlsReloader implements AutoCloseable {
                 }
                 settled = found;
                 LOG.error(
-                        "{}: changed TLS files can't be used, going on with those from before: {}",
+                        "{}: changed TLS files can't be used, so the previous ones stay in use: {}",
                         port,
                         e.getMessage(),
                         e instanceof IOException ? null : e);

@@ -416,7 +416,7 @@ public final class Formation {
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("an answer never fails", e);
+            throw new IllegalStateException("a peer response must not complete exceptionally", e);
         }
     }
 

@@ -167,7 +167,7 @@ final class PeerClient implements AutoCloseable {
             }
         }
         if (silent) {
-            LOG.debug("no answer from {}: connecting anew", peer);
+            LOG.debug("no response from {}: reconnecting", peer);
             disconnect();
         } else if (!sent) {
             failPending();

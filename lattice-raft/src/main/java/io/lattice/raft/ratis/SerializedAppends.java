@@ -236,7 +236,7 @@ final class SerializedAppends {
 
     /// Fails the queued requests on another thread, because their callbacks may reenter this class.
     private static void fail(Turns turns) {
-        IOException forgotten = new IOException("an append before this one was never answered");
+        IOException forgotten = new IOException("an earlier append never completed");
         List<Waiting> failed = List.copyOf(turns.waiting);
         Thread.ofVirtual()
                 .name("append-in-turn")

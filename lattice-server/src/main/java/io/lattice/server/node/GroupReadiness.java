@@ -96,7 +96,7 @@ final class GroupReadiness {
             lookForLeader(System.nanoTime());
         } catch (RuntimeException e) {
             // The Ratis division may close concurrently.
-            LOG.debug("group {} could not be looked at", group, e);
+            LOG.debug("group {} could not be checked", group, e);
         }
         try {
             var _ = scheduler.schedule(this::poll, POLL_MS, TimeUnit.MILLISECONDS);

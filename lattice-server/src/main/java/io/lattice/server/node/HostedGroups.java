@@ -287,7 +287,7 @@ final class HostedGroups {
             lookAtMembers();
             groups.values().forEach(this::tend);
         } catch (RuntimeException e) {
-            LOG.error("the members of the groups could not be looked after", e);
+            LOG.error("the members of the groups could not be reconciled", e);
         }
     }
 
@@ -305,7 +305,7 @@ final class HostedGroups {
             }
         } catch (RuntimeException e) {
             // The Ratis division may close concurrently. The next poll retries soon.
-            LOG.warn("the members of group {} could not be looked after", group.name(), e);
+            LOG.warn("the members of group {} could not be reconciled", group.name(), e);
         }
     }
 

@@ -71,7 +71,7 @@ final class LevelRaiser {
             }
         } catch (RuntimeException e) {
             // The group may close concurrently, or its store may be replaced.
-            LOG.debug("group {} could not be looked at", groupName, e);
+            LOG.debug("group {} could not be checked", groupName, e);
         }
         try {
             var _ = scheduler.schedule(this::poll, POLL_MS, TimeUnit.MILLISECONDS);

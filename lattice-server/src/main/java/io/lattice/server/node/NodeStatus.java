@@ -71,7 +71,7 @@ final class NodeStatus implements NodeHealth {
                     .findFirst()
                     .map(group -> question.apply(group, tenant));
         } catch (StoreUnavailableException e) {
-            LOG.debug("nothing to be seen while a snapshot is taken up", e);
+            LOG.debug("there is no status while a snapshot is being installed", e);
             return Optional.empty();
         }
     }

@@ -141,7 +141,7 @@ final class EtcdMetrics {
                 families.labelled(
                         "etcd_network_peer_round_trip_time_seconds",
                         Collector.Type.HISTOGRAM,
-                        "How long another node took to answer, asked every 10 s.",
+                        "Round-trip time to another node, measured every 10 s.",
                         "To");
         if (!self.isEmpty()) {
             known.add(1, self, self);

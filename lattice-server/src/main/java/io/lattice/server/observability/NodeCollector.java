@@ -44,7 +44,7 @@ final class NodeCollector extends Collector {
     private static void gate(MetricFamilies families, NodeSnapshot snapshot) {
         families.gauge(
                 "lattice_lin_bound_can_linearize",
-                "1: linearizable reads are served here, as of a look in the last seconds.",
+                "1: linearizable reads are served here, as of a check in the last few seconds.",
                 snapshot.consensus().canLinearize() ? 1 : 0);
         families.gauge(
                 "lattice_cp_cache_state",

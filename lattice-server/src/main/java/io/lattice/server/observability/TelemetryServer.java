@@ -135,7 +135,7 @@ final class TelemetryServer implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the server is closing");
         } catch (ExecutionException e) {
-            throw new IllegalStateException("an answer is completed, or never", e);
+            throw new IllegalStateException("a response must not complete exceptionally", e);
         }
         answer(
                 exchange,

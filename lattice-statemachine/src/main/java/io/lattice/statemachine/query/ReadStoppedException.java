@@ -8,6 +8,6 @@ public final class ReadStoppedException extends RuntimeException {
     @Serial private static final long serialVersionUID = 1;
 
     ReadStoppedException() {
-        super("nobody wants the answer any more", null, false, false);
+        super("the caller no longer waits for the response", null, false, false);
     }
 }

@@ -84,7 +84,7 @@ public final class OfflineState {
         }
         if (entry.getIndex() > next) {
             throw new IllegalStateException(
-                    "the log goes on with entry %d, but the state ends before entry %d"
+                    "the log continues with entry %d, but the state ends before entry %d"
                             .formatted(entry.getIndex(), next));
         }
         LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());

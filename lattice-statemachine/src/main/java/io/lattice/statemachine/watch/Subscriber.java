@@ -227,7 +227,7 @@ public final class Subscriber {
         inStep--;
         Interest interest = interests.get(watcher.range());
         if (interest == null) {
-            throw new IllegalStateException("a watcher in step has no interest");
+            throw new IllegalStateException("a synced watcher has no registered interest");
         }
         interest.watchers.remove(watcher);
         if (interest.watchers.isEmpty()) {
