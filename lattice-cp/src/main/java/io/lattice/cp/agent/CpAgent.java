@@ -27,17 +27,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Follows the manifests in the control plane.
+/// Keeps a node's manifest (the cluster's tenants and Raft groups) up to date with the control
+/// plane.
 ///
-/// A round reads everything at one revision, by a majority of the control plane, and takes it up or refuses it whole. What is
-/// read confirms the manifest as of the instant when the question was sent. Rounds come often enough to keep a confirmed
-/// manifest fresh, at once when the watch from the next revision on tells of a change, and soon when the last one failed.
+/// The agent polls in rounds. Each round reads all documents at one revision with a linearizable
+/// read, and accepts or rejects them as a whole. A successful round confirms the manifest as of the
+/// time the request was sent. Rounds run often enough to keep a confirmed manifest fresh. A round
+/// also runs as soon as a watch, opened at the next revision, reports a change, and shortly after a
+/// failed round.
 ///
-/// While the control plane holds something that is refused, it doesn't confirm what is in force, which ages.
+/// While the control plane holds rejected documents, the manifest in force is not confirmed and
+/// keeps aging.
 ///
-/// Rounds run on one thread of its own. Everything public is thread-safe.
+/// Rounds run on a dedicated thread. All public methods are thread-safe.
 public final class CpAgent implements ManifestSource, AutoCloseable {
-    /// What a file of the data directory is called that is the agent's.
+    /// The name of the file in the data directory that holds the agent's copy of the manifest.
     public static final String COPY_NAME = ManifestCopyFile.NAME;
 
     private static final Logger LOG = LoggerFactory.getLogger(CpAgent.class);
@@ -58,7 +62,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
     private volatile @Nullable String outage;
     private volatile boolean closed;
 
-    // The thread's own.
+    // Accessed only by the agent's thread.
     private @Nullable Map<String, ByteString> lastValues;
     private @Nullable PrefixWatch watch;
     private long clusterId;
@@ -66,19 +70,20 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
     private String copiedDigest = "";
     private boolean copyFails;
 
-    /// How to follow.
+    /// The agent's configuration.
     ///
-    /// @param limits up to which age the manifest is in which state
-    /// @param defaults what holds for tenants whose documents say nothing
-    /// @param copyDirectory where the last good manifest is kept; null: nowhere
+    /// @param limits the age limits of the manifest's cache states
+    /// @param defaults the values for settings that a tenant's document omits
+    /// @param copyDirectory the directory for the last valid manifest, or null to keep no copy
     public record Settings(
             CacheLimits limits, TenantDefaults defaults, @Nullable Path copyDirectory) {
-        /// How long one endpoint may take to answer: short enough to ask several before the manifest ages.
+        /// Returns the request timeout for one endpoint. It is short enough to try several
+        /// endpoints before the manifest stops being fresh.
         public Duration patience() {
             return Duration.ofMillis(Math.clamp(limits.ttl().toMillis() / 6, 200, 5_000));
         }
 
-        /// Between two rounds while all is well.
+        /// Returns the time between two rounds in normal operation.
         Duration interval() {
             return Duration.ofMillis(Math.clamp(limits.ttl().toMillis() / 3, 100, 30_000));
         }
@@ -97,9 +102,10 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         this.thread = Thread.ofPlatform().name("lattice-cp").daemon().unstarted(this::run);
     }
 
-    /// Starts to follow. A copy on the disk is in force at once.
+    /// Starts an agent. If the disk holds a copy of the manifest, that copy takes effect
+    /// immediately.
     ///
-    /// @param client the agent's from now on, and closed with it
+    /// @param client the client, which the agent owns and closes
     public static CpAgent start(Settings settings, ControlPlaneClient client) {
         return start(settings, client, System::nanoTime, UptimeClock.ofKernel());
     }
@@ -127,19 +133,20 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         return cache.age();
     }
 
-    /// What the control plane has that isn't taken; null if it has nothing of that kind, as far as is known.
+    /// Returns the rejection of the control plane's documents, or null if none is known.
     public @Nullable RefusedManifest refused() {
         return refused;
     }
 
-    /// Has every further manifest told, on the agent's thread, right after it is in force.
+    /// Registers a callback for each later manifest. It runs on the agent's thread right after the
+    /// manifest takes effect.
     public void follow(Consumer<Manifest> listener) {
         listeners.add(listener);
     }
 
-    /// Waits until the control plane has been asked once, and until there is a manifest.
+    /// Waits until the first round has ended and a manifest is available.
     ///
-    /// @param interval after each such time without one, `waiting` runs
+    /// @param interval how often `waiting` runs while there is no manifest
     public void awaitManifest(Duration interval, Runnable waiting) throws InterruptedException {
         firstRound.await();
         while (!firstManifest.await(interval.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -147,7 +154,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         }
     }
 
-    /// What keeps the control plane from being asked; null if nothing does.
+    /// Returns why the control plane cannot be read, or null if there is no outage.
     public @Nullable String outage() {
         return outage;
     }
@@ -207,7 +214,9 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         return settled || interval.compareTo(RoundPauses.RETRY) < 0 ? interval : RoundPauses.RETRY;
     }
 
-    /// @return whether the control plane answered
+    /// Runs one round.
+    ///
+    /// @return whether the control plane responded
     private boolean round() {
         try {
             boolean told = pauses.takeTold();
@@ -232,8 +241,8 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             }
             return false;
         } catch (RuntimeException e) {
-            // A round that fails in a way that nobody foresaw must not be the last: the manifest
-            // ages meanwhile, and shows it.
+            // An unexpected failure must not end the polling. Meanwhile the manifest's growing age
+            // makes the failure visible.
             LOG.error("the manifests can't be followed at the moment", e);
             outage = e.toString();
             return false;
@@ -292,7 +301,8 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         }
     }
 
-    /// The same documents again.
+    /// Confirms the manifest after a read that returned unchanged documents, unless they were
+    /// rejected.
     private void confirm(long askedNanos) {
         ManifestCache.Held held = cache.held();
         ManifestDocuments documents = held.documents();
@@ -356,11 +366,11 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         }
     }
 
-    /// Stops following. What is known stays readable.
+    /// Stops the agent. The last known manifest remains readable.
     @Override
     public void close() {
         closed = true;
-        // Not by an interrupt, which would break off a copy that is being written.
+        // Do not interrupt the thread: that would abort a write of the manifest copy.
         client.close();
         pauses.tell();
         try {

@@ -8,18 +8,24 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The manifest that a node goes by, and when the control plane last confirmed it. Written by one thread, read by all.
+/// Holds a node's current manifest and the time when the control plane last confirmed it. One
+/// thread writes, and any thread may read.
 final class ManifestCache {
     private final CacheLimits limits;
     private final LongSupplier nanos;
     private final long startNanos;
     private volatile Held held;
 
-    /// @param documents what the manifest was made of; null if there is none yet
-    /// @param confirmedNanos by the clock; meaningless if there is no manifest
+    /// A snapshot of the cache.
+    ///
+    /// @param documents the manifest's source documents, or null if there is no manifest yet
+    /// @param confirmedNanos the confirmation time on the cache's clock; meaningless without a
+    ///     manifest
     record Held(Manifest manifest, @Nullable ManifestDocuments documents, long confirmedNanos) {}
 
-    /// @param nanos a clock that never goes back, like System.nanoTime
+    /// Creates an empty cache.
+    ///
+    /// @param nanos a monotonic clock, such as System.nanoTime
     ManifestCache(CacheLimits limits, LongSupplier nanos) {
         this.limits = limits;
         this.nanos = nanos;
@@ -27,7 +33,8 @@ final class ManifestCache {
         this.held = new Held(Manifest.EMPTY, null, startNanos);
     }
 
-    /// Takes a manifest up, or confirms the one there is. A confirmation that came late doesn't undo a later one.
+    /// Installs a manifest or confirms the current one. The confirmation time never moves
+    /// backwards.
     void confirm(Manifest manifest, ManifestDocuments documents, long confirmedNanos) {
         Held before = held;
         boolean later = before.documents() == null || confirmedNanos - before.confirmedNanos() > 0;
@@ -45,7 +52,8 @@ final class ManifestCache {
                 : limits.state(nanos.getAsLong() - now.confirmedNanos());
     }
 
-    /// Without a manifest, the time since the node started.
+    /// Returns the time since the last confirmation, or since the node started if there is no
+    /// manifest.
     Duration age() {
         return Duration.ofNanos(Math.max(0, nanos.getAsLong() - held.confirmedNanos()));
     }

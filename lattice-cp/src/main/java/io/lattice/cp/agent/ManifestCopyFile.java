@@ -20,16 +20,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The copy of the last good manifest in a node's data directory. A crash leaves the copy from before or the one from after.
+/// Stores a copy of the last valid manifest in a node's data directory. Updates are atomic: a crash
+/// leaves either the old or the new copy.
 ///
-/// The file is a line with the SHA-256 of what follows, and a [ManifestCopy]. Belongs to the agent's thread.
+/// The file consists of one line with the SHA-256 of the remaining bytes, followed by a
+/// [ManifestCopy]. Only the agent's thread uses this class.
 final class ManifestCopyFile {
-    /// The file's name; [io.lattice.cp.agent.CpAgent] says so to those who look after the directory.
+    /// The file's name. [io.lattice.cp.agent.CpAgent] exposes it to code that manages the
+    /// directory.
     static final String NAME = "MANIFEST";
 
     private static final int DIGEST_CHARACTERS = 71;
 
-    /// The kernel's uptime is in hundredths of a second, rounded down on both ends.
+    /// Compensates for the kernel's uptime, which is rounded down to hundredths of a second at both
+    /// ends of an interval.
     private static final long ROUNDING_MS = 10;
 
     private final Path file;
@@ -40,14 +44,14 @@ final class ManifestCopyFile {
         this.clock = clock;
     }
 
-    /// What is in the file.
+    /// The contents of the file.
     ///
-    /// @param age since the control plane confirmed it; null if that can't be told
+    /// @param age the time since the control plane confirmed the documents, or null if unknown
     record Loaded(ManifestDocuments documents, @Nullable Duration age) {}
 
     /// Replaces the copy.
     ///
-    /// @param age since the control plane confirmed the documents
+    /// @param age the time since the control plane confirmed the documents
     void store(ManifestDocuments documents, Duration age) throws IOException {
         UptimeClock.Instant now = clock.now();
         ManifestCopy.Builder copy =
@@ -104,9 +108,9 @@ final class ManifestCopyFile {
         return directory;
     }
 
-    /// Reads the copy; null if there is none.
+    /// Reads the copy, or returns null if there is none.
     ///
-    /// @throws IOException if it can't be read, or isn't what was stored
+    /// @throws IOException if the file cannot be read or differs from what was stored
     @Nullable Loaded load() throws IOException {
         if (!Files.exists(file)) {
             return null;
@@ -149,8 +153,9 @@ final class ManifestCopyFile {
         }
     }
 
-    /// The machine's uptime is what counts. The wall clock may add to it, for what the uptime doesn't see, and never take
-    /// away: it may have been set back. In another boot there is nothing to measure with.
+    /// Returns the copy's age by the machine's uptime, or null if the copy is from another boot.
+    /// The wall clock can raise the age, to cover time that the uptime misses. It never lowers the
+    /// age, because it may have been set back.
     private @Nullable Duration age(ManifestCopy copy) throws IOException {
         UptimeClock.Instant now = clock.now();
         long byUptime = now.uptimeMs() - copy.getConfirmedUptimeMs();

@@ -4,16 +4,16 @@ import io.lattice.cp.document.Problem;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// What the control plane has and a node doesn't take.
+/// Describes why a node rejected the manifest documents in the control plane.
 ///
-/// @param revision of the control plane's store at which it was found
-/// @param problems all that is wrong; never empty
+/// @param revision the control plane's revision at which the documents were read
+/// @param problems all problems found; never empty
 public record RefusedManifest(long revision, List<Problem> problems) {
     public RefusedManifest {
         problems = List.copyOf(problems);
     }
 
-    /// All problems, one a line.
+    /// Returns all problems, one per line.
     public String describe() {
         return problems.stream().map(Problem::toString).collect(Collectors.joining("\n"));
     }

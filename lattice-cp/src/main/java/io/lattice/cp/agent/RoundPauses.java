@@ -3,31 +3,32 @@ package io.lattice.cp.agent;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// The times between rounds, which a change cuts short. However many changes there are, rounds keep a distance. Thread-safe.
+/// Times the pauses between the agent's polls (rounds) of the control plane. A change notification
+/// shortens the pause, but rounds always keep a minimum interval. Thread-safe.
 final class RoundPauses {
-    /// After a round that failed, or left no watch.
+    /// The pause after a round that failed or left no watch open.
     static final Duration RETRY = Duration.ofSeconds(1);
 
-    /// Between any two rounds.
+    /// The minimum pause between two rounds.
     private static final long DISTANCE_MS = 25;
 
     // Guarded by this.
     private boolean told;
     private boolean hurried;
 
-    /// Something changed.
+    /// Signals that the control plane's documents changed.
     synchronized void tell() {
         told = true;
         notifyAll();
     }
 
-    /// There is no more telling of changes, so the next round must not be far.
+    /// Signals that the watch has ended, so the next round must run soon.
     synchronized void hurry() {
         hurried = true;
         notifyAll();
     }
 
-    /// Waits for the time, or until something changes.
+    /// Waits for the given time, or less if a change or the end of the watch is signaled.
     synchronized void await(Duration time) throws InterruptedException {
         long begin = System.nanoTime();
         long distance = TimeUnit.MILLISECONDS.toNanos(DISTANCE_MS);
@@ -38,12 +39,12 @@ final class RoundPauses {
             if (left <= 0) {
                 return;
             }
-            // Rounded up, or it would end in a loop without waiting.
+            // Round up to avoid a busy loop.
             wait(left / 1_000_000 + 1);
         }
     }
 
-    /// Whether something changed since the last time that this was asked.
+    /// Returns whether a change was signaled since the previous call, and clears the signals.
     synchronized boolean takeTold() {
         boolean was = told;
         told = false;

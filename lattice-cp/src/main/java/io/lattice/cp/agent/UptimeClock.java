@@ -5,22 +5,23 @@ import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Time that a later process can compare with: how long this machine has been up, in this boot of it. It runs on while the
-/// machine is suspended, and nobody can set it.
+/// A clock that measures the machine's uptime, so that its readings remain comparable across
+/// process restarts within one boot. It keeps running while the machine is suspended and cannot be
+/// set.
 interface UptimeClock {
-    /// An instant.
+    /// One reading of the clock.
     ///
     /// @param bootId differs from boot to boot and machine to machine
-    /// @param uptimeMs since the boot
-    /// @param wallMs since 1970 by the clock that can be set
+    /// @param uptimeMs the time since boot
+    /// @param wallMs the wall-clock time since 1970
     record Instant(String bootId, long uptimeMs, long wallMs) {}
 
-    /// Now.
+    /// Returns the current reading.
     ///
-    /// @throws IOException if the machine doesn't tell
+    /// @throws IOException if the uptime or boot ID cannot be read
     Instant now() throws IOException;
 
-    /// The kernel's.
+    /// Returns a clock that reads the kernel's boot ID and uptime from `/proc`.
     static UptimeClock ofKernel() {
         return () -> {
             String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();

@@ -1,5 +1,7 @@
-/// The control plane's agent of a node: follows the manifests in the control plane, keeps the last good one in memory and on
-/// disk, and knows how long ago it was confirmed. One thread reads; everybody may ask. Knows neither the gateway nor the store.
+/// The agent that keeps a node's manifest (the cluster's tenants and Raft groups) up to date with
+/// the control plane. It keeps the last valid manifest in memory and on disk, and tracks the time
+/// since its last confirmation. One thread reads from the control plane, and any thread may query
+/// the agent. This package depends on neither the server modules nor the store.
 @NullMarked
 package io.lattice.cp.agent;
 

@@ -2,10 +2,10 @@ package io.lattice.cp.cache;
 
 import java.time.Duration;
 
-/// Up to which age a manifest is in which state.
+/// The age limits that determine the [CacheState] of a node's cached manifest.
 ///
-/// @param ttl up to this age it is fresh; positive
-/// @param grace what it may be older than that before it is stale
+/// @param ttl the age up to which the manifest is fresh; positive
+/// @param grace how far the age may exceed the TTL before the manifest is stale
 public record CacheLimits(Duration ttl, Duration grace) {
     public CacheLimits {
         if (ttl.isNegative() || ttl.isZero() || grace.isNegative()) {
@@ -18,11 +18,12 @@ public record CacheLimits(Duration ttl, Duration grace) {
         }
     }
 
-    /// The state at an age. A boundary belongs to the better state.
+    /// Returns the state of a manifest of the given age. An age exactly at a limit gets the fresher
+    /// state.
     ///
-    /// @param ageNanos since the control plane last confirmed the manifest
+    /// @param ageNanos the time since the control plane last confirmed the manifest
     public CacheState state(long ageNanos) {
-        // First and without an object: requests ask.
+        // This is on the request path, so check the common case first and without allocating.
         if (ageNanos <= ttl.toNanos()) {
             return CacheState.FRESH;
         }
@@ -33,7 +34,7 @@ public record CacheLimits(Duration ttl, Duration grace) {
         return ageNanos <= 2 * usable ? CacheState.STALE : CacheState.EXPIRED;
     }
 
-    /// The greatest age at which a manifest isn't expired.
+    /// Returns the greatest age at which a manifest is not expired.
     public Duration expiry() {
         return ttl.plus(grace).multipliedBy(2);
     }

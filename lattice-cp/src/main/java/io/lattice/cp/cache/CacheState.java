@@ -1,14 +1,16 @@
 package io.lattice.cp.cache;
 
-/// How fresh a node's manifest is, and what that allows. Plain writes and serializable reads are allowed in every state.
+/// The freshness of a node's cached manifest (the cluster's tenants and Raft groups), which
+/// determines the operations that the node may serve. Plain writes and serializable reads are
+/// allowed in every state.
 public enum CacheState {
-    /// Confirmed within the TTL.
+    /// The control plane confirmed the manifest within the TTL.
     FRESH(0, "Fresh"),
-    /// Within TTL and grace.
+    /// The age exceeds the TTL but not the TTL plus the grace period.
     CACHED(1, "Cached"),
-    /// Within twice TTL and grace.
+    /// The age exceeds the TTL plus the grace period, but not twice that sum.
     STALE(2, "Stale"),
-    /// Older, or never confirmed.
+    /// The manifest is too old to be stale, or was never confirmed.
     EXPIRED(3, "Expired");
 
     private final int value;
@@ -19,22 +21,23 @@ public enum CacheState {
         this.title = title;
     }
 
-    /// The number that stands for it in metrics.
+    /// Returns the number that represents this state in metrics.
     public int value() {
         return value;
     }
 
-    /// Whether linearizable reads, compares, and watches from now on may be served.
+    /// Returns whether linearizable reads, compares, and watches from the current revision may be
+    /// served.
     public boolean allowsLinearizable() {
         return this == FRESH || this == CACHED;
     }
 
-    /// Whether leases may be granted, and the cluster administered.
+    /// Returns whether lease grants and cluster administration are allowed.
     public boolean allowsAdministration() {
         return this != EXPIRED;
     }
 
-    /// The state's name as people write it: `Fresh`.
+    /// Returns the state's display name, such as `Fresh`.
     @Override
     public String toString() {
         return title;

@@ -1,4 +1,5 @@
-/// How old a manifest may be for what. Values only; any thread may read them.
+/// Defines which operations a node may serve as its cached manifest ages. All types are immutable
+/// values that any thread may read.
 @NullMarked
 package io.lattice.cp.cache;
 

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/// Connections to the endpoints of an etcd or Lattice.
+/// Creates gRPC channels to the endpoints of an etcd or Lattice cluster.
 public final class Channels {
     /// etcd cuts off clients that ping more often than every 5 s.
     private static final long PING_SECONDS = 10;
@@ -22,11 +22,11 @@ public final class Channels {
 
     private Channels() {}
 
-    /// Connects when something is asked.
+    /// Creates one channel per endpoint. Each channel connects on first use.
     ///
     /// @param endpoints `http` or `https` URLs with a port
-    /// @param tls for those with `https`; null if there are none
-    /// @param answerBytesMax what an answer may have
+    /// @param tls the context for `https` endpoints, or null if there are none
+    /// @param answerBytesMax the maximum size of a response
     public static List<ManagedChannel> to(
             List<URI> endpoints, @Nullable SslContext tls, int answerBytesMax) {
         List<ManagedChannel> channels = new ArrayList<>();
@@ -51,7 +51,7 @@ public final class Channels {
         return channels;
     }
 
-    /// What makes connections to the control plane safe.
+    /// Builds the TLS context for connections to the control plane.
     static SslContext context(ClientTls tls) throws ControlPlaneException {
         try {
             return GrpcSslContexts.configure(

@@ -31,13 +31,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// A client of the control plane for the keys under one prefix. Goes on with the next endpoint when one gives no usable answer
-/// in time. Belongs to one thread, but for [#close()].
+/// Reads, writes and watches the keys under one prefix in the control plane, an etcd-compatible
+/// cluster. A read fails over to the next endpoint when an endpoint gives no usable response in
+/// time. Only one thread may use the client, except for [#close()].
 public final class ControlPlaneClient implements AutoCloseable {
     private static final int PAGE_KEYS = 200;
     private static final int READING_BYTES_MAX = 64 << 20;
 
-    /// A page of the largest documents.
+    /// Large enough for a full page of maximum-size documents.
     private static final int ANSWER_BYTES_MAX = 256 << 20;
 
     private static final ByteString NEXT_KEY = ByteString.copyFrom(new byte[] {0});
@@ -49,13 +50,13 @@ public final class ControlPlaneClient implements AutoCloseable {
     private final LongSupplier nanos;
     private int current;
 
-    /// Connects when first used.
+    /// Creates a client that connects on first use.
     ///
     /// @param endpoints `http` or `https` URLs; never empty
     /// @param tls for https endpoints; null if there are none
-    /// @param prefix ends with a slash
-    /// @param patience how long one endpoint may take for an answer
-    /// @param nanos a clock like System.nanoTime, for when questions were asked
+    /// @param prefix the key prefix, ending with a slash
+    /// @param patience the request timeout for one endpoint
+    /// @param nanos a clock like System.nanoTime, used to record when requests are sent
     /// @throws ControlPlaneException if the TLS library refuses the keys
     public ControlPlaneClient(
             List<URI> endpoints,
@@ -73,9 +74,9 @@ public final class ControlPlaneClient implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /// Everything under the prefix at one revision, as a majority of the control plane has it.
+    /// Reads all keys under the prefix at one revision, linearizably.
     ///
-    /// @throws ControlPlaneException if no endpoint answers usefully
+    /// @throws ControlPlaneException if no endpoint gives a usable response
     public Reading read() throws ControlPlaneException {
         return anywhere(this::readFrom);
     }
@@ -89,7 +90,8 @@ public final class ControlPlaneClient implements AutoCloseable {
         StatusRuntimeException last = null;
         for (int i = 0; i < channels.size(); i++) {
             ManagedChannel channel = channels.get(current);
-            // Else a call would fail at once for as long as gRPC waits after a refused connection.
+            // Otherwise calls would fail immediately during gRPC's backoff after a refused
+            // connection.
             channel.resetConnectBackoff();
             try {
                 return question.ask(
@@ -113,13 +115,13 @@ public final class ControlPlaneClient implements AutoCloseable {
         return new ControlPlaneException(String.join("; ", failures), last);
     }
 
-    /// What an endpoint did instead of giving a usable answer.
+    /// Describes how a request to an endpoint failed.
     private String describe(URI endpoint, Status status) {
         Throwable cause = status.getCause();
         boolean plain = "http".equals(endpoint.getScheme());
         String text =
                 switch (status.getCode()) {
-                    // gRPC's own text tells of its buffers.
+                    // gRPC's own message describes its internal buffers.
                     case DEADLINE_EXCEEDED ->
                             "DEADLINE_EXCEEDED: no answer within " + patience.toMillis() + " ms";
                     default ->
@@ -134,7 +136,7 @@ public final class ControlPlaneClient implements AutoCloseable {
                 + (plain && mayWantTls(status) ? "; does it want https?" : "");
     }
 
-    /// Whether something was there that didn't speak HTTP/2 in plain text.
+    /// Returns whether the failure suggests a server that does not speak plaintext HTTP/2.
     private static boolean mayWantTls(Status status) {
         return switch (status.getCode()) {
             case DEADLINE_EXCEEDED, INTERNAL -> true;
@@ -190,12 +192,15 @@ public final class ControlPlaneClient implements AutoCloseable {
         return ByteString.copyFromUtf8(stem + (char) (prefix.charAt(prefix.length() - 1) + 1));
     }
 
-    /// Puts and deletes in one transaction, provided that nothing that it rests on has changed since a reading.
+    /// Puts and deletes keys in one transaction, provided that the keys it depends on are unchanged
+    /// since an earlier read.
     ///
-    /// @param seen the reading
-    /// @param rests keys that must still be as they were read; no key under the prefix may have been put since anyway
-    /// @return the revision of the change; empty if something had changed, and nothing was done
-    /// @throws ControlPlaneException if no endpoint answers. The change may have been made or not
+    /// @param seen the result of that read
+    /// @param rests keys that must be unchanged; in addition, no key under the prefix may have been
+    ///     put since the read
+    /// @return the revision of the change, or empty if a conflict prevented it
+    /// @throws ControlPlaneException if the current endpoint gives no usable response; the change
+    ///     may or may not have been applied
     public OptionalLong commit(
             Reading seen, Collection<String> rests, Map<String, String> put, List<String> deleted)
             throws ControlPlaneException {
@@ -232,7 +237,7 @@ public final class ControlPlaneClient implements AutoCloseable {
                                     DeleteRangeRequest.newBuilder()
                                             .setKey(ByteString.copyFromUtf8(key))));
         }
-        // One endpoint only: a second try could meet the change of the first.
+        // Do not fail over: a retry could conflict with the first attempt's own change.
         ManagedChannel channel = channels.get(current);
         try {
             TxnResponse response =
@@ -247,11 +252,11 @@ public final class ControlPlaneClient implements AutoCloseable {
         }
     }
 
-    /// Watches the prefix at the endpoint that answered last.
+    /// Watches the prefix on the endpoint that responded last.
     ///
-    /// @param revision the first whose changes count
-    /// @param changed told, on any thread, that something changed
-    /// @param ended told once, on any thread, that no more will be told, and why
+    /// @param revision the first revision to watch
+    /// @param changed called on any thread when a key changes
+    /// @param ended called once, on any thread, with the reason why the watch ended
     public PrefixWatch watch(long revision, Runnable changed, PrefixWatch.Ended ended) {
         return PrefixWatch.open(
                 channels.get(current),
@@ -262,12 +267,12 @@ public final class ControlPlaneClient implements AutoCloseable {
                 ended);
     }
 
-    /// The endpoint that is in use.
+    /// Returns the endpoint in use.
     public URI endpoint() {
         return endpoints.get(current);
     }
 
-    /// Gives up what is under way.
+    /// Closes the channels and cancels the calls in flight.
     @Override
     public void close() {
         channels.forEach(ManagedChannel::shutdownNow);

@@ -2,7 +2,8 @@ package io.lattice.cp.client;
 
 import java.io.IOException;
 
-/// No endpoint of the control plane gave an answer, or none that could be used. The message says what each of them did.
+/// Thrown when no endpoint of the control plane gives a usable response. The message describes the
+/// failure of each endpoint that was tried.
 public final class ControlPlaneException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -15,15 +15,17 @@ import java.util.ServiceLoader;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// Finds hosts for all of gRPC's channels in this process, also those whose names have an underscore, as containers' often do: by Java's rules
-/// for URLs they are no hosts, and gRPC refuses them. All others are left to gRPC.
+/// A gRPC name resolver provider that supports host names with underscores, which containers often
+/// have. Java's URL rules do not accept such names, so gRPC rejects them. The provider applies to
+/// all channels in the process, and delegates other names to gRPC's DNS resolver.
 public final class HostNames extends NameResolverProvider {
-    /// gRPC's own has 5.
+    /// Higher than the priority of gRPC's own provider, which is 5.
     private static final int PRIORITY = 6;
 
     private static final String SCHEME = "dns";
 
-    /// Looked for when a channel is opened first: gRPC makes this object while it looks for all of its kind.
+    /// Holds gRPC's DNS provider. It is loaded when the first channel opens, because gRPC
+    /// constructs the enclosing class while it is still discovering providers.
     private static final class Others {
         private static final NameResolverProvider DNS =
                 ServiceLoader.load(NameResolverProvider.class).stream()
@@ -59,7 +61,8 @@ public final class HostNames extends NameResolverProvider {
                 : Others.DNS.newNameResolver(target, args);
     }
 
-    /// Its state is that of gRPC's synchronization context, in which it is called.
+    /// Resolves one host name. Its state is confined to gRPC's synchronization context, from which
+    /// it is called.
     private static final class Lookup extends NameResolver {
         private final String host;
         private final int port;

@@ -11,13 +11,13 @@ import io.lattice.proto.etcdserverpb.WatchResponse;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Tells that something under a prefix has changed. What changed is for a reading to find out, which sees a whole transaction
-/// or nothing of it. Thread-safe.
+/// A watch that signals that some key under a prefix has changed. The caller finds out what changed
+/// with a separate read, which sees each transaction entirely or not at all. Thread-safe.
 public final class PrefixWatch implements AutoCloseable {
     private final AtomicBoolean over = new AtomicBoolean();
     private final Responses responses;
 
-    /// Told why a watch is over.
+    /// A callback that receives the reason why a watch ended.
     @FunctionalInterface
     public interface Ended {
         void because(String reason);
@@ -49,12 +49,12 @@ public final class PrefixWatch implements AutoCloseable {
         return watch;
     }
 
-    /// Whether changes are still told.
+    /// Returns whether the watch still reports changes.
     public boolean isOpen() {
         return !over.get();
     }
 
-    /// Ends the watch. Nobody is told.
+    /// Cancels the watch without invoking a callback.
     @Override
     public void close() {
         if (over.compareAndSet(false, true)) {

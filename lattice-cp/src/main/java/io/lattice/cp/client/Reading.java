@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Everything under a prefix at one revision.
+/// The result of reading all keys under a prefix at one revision of the control plane.
 ///
-/// @param entries by key
-/// @param revision of the control plane's store
-/// @param clusterId who answered
-/// @param askedNanos when the question was sent, by the clock that the client was given: the answer was true at some instant
-///     after it
+/// @param entries the entries by key
+/// @param revision the revision of the control plane's store
+/// @param clusterId the ID of the cluster that responded
+/// @param askedNanos when the request was sent, on the client's clock; the response was current at
+///     some later instant
 public record Reading(
         SortedMap<String, Entry> entries, long revision, long clusterId, long askedNanos) {
     public Reading {
@@ -22,7 +22,7 @@ public record Reading(
     /// A key's value and the revision of its last change.
     public record Entry(ByteString value, long modRevision) {}
 
-    /// The values by key.
+    /// Returns the values by key.
     public Map<String, ByteString> values() {
         Map<String, ByteString> values = new TreeMap<>();
         entries.forEach((key, entry) -> values.put(key, entry.value()));

@@ -1,5 +1,6 @@
-/// Talks to the etcd-compatible cluster that holds the manifests: reads the prefix, watches it, puts and deletes. Calls block
-/// the thread that makes them, each within a deadline. Knows nothing of what the documents say.
+/// A client for the control plane, the etcd-compatible cluster that stores the manifest documents.
+/// It reads, watches, puts and deletes keys under a prefix. Calls block the calling thread, and
+/// each has a deadline. This package does not interpret the documents.
 @NullMarked
 package io.lattice.cp.client;
 

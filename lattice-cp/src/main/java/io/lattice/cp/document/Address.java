@@ -6,18 +6,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// A `host:port` of a document. Equal ones are the same port of the same host, however they are written; no name is resolved.
+/// A parsed `host:port` from a manifest document. Different spellings of the same host and port are
+/// equal. Host names are not resolved.
 ///
 /// @param host a name in lower case, or an [InetAddress]
 record Address(Object host, int port) {
-    /// Names of containers have underscores, which Java's URLs don't take in hosts.
+    /// Allows underscores, which occur in container names but which Java's URLs reject in hosts.
     private static final Pattern FORM =
             Pattern.compile(
                     "(?<host>\\[[0-9A-Fa-f:.]+(?:%[0-9A-Za-z._-]+)?]|[0-9A-Za-z._-]+):(?<port>[0-9]{1,5})");
 
     private static final int PORT_MAX = 65_535;
 
-    /// Returns null if the text is something else.
+    /// Parses an address, or returns null if the text is not one.
     static @Nullable Address parse(String text) {
         Matcher matcher = FORM.matcher(text);
         if (!matcher.matches()) {
@@ -25,7 +26,7 @@ record Address(Object host, int port) {
         }
         int port = Integer.parseInt(matcher.group("port"));
         Object host = host(matcher.group("host"));
-        // The name of a zone counts on its own machine only.
+        // An IPv6 zone name is meaningful only on its own machine.
         boolean isNone = host instanceof String name && name.startsWith("[") && !name.contains("%");
         return port >= 1 && port <= PORT_MAX && !isNone ? new Address(host, port) : null;
     }
@@ -42,17 +43,18 @@ record Address(Object host, int port) {
         }
     }
 
-    /// Whether it stands for all addresses of a machine, so that nobody can dial it.
+    /// Returns whether this is a wildcard address, which other nodes cannot dial.
     boolean isWildcard() {
         return host instanceof InetAddress address && address.isAnyLocalAddress();
     }
 
-    /// Whether two texts are the same address. What is none is only the same as itself.
+    /// Returns whether two texts denote the same address. An invalid address equals only the
+    /// identical text.
     static boolean same(String one, String other) {
         return key(one).equals(key(other));
     }
 
-    /// Stands for a text in a map: equal for all forms of an address.
+    /// Returns a map key that is equal for all spellings of an address.
     static Object key(String text) {
         Address address = parse(text);
         return address == null ? text : address;

@@ -9,8 +9,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import java.util.List;
 
-/// A document as JSON in one form only: fields in the order of their numbers, by their JSON names, absent ones left out, whole
-/// numbers as numbers. Anything that reads protobuf JSON reads it.
+/// Converts a manifest document to canonical JSON. Fields appear in field-number order under their
+/// JSON names, absent fields are omitted, and integers are written as numbers. Any protobuf JSON
+/// parser can read the result.
 final class CanonicalJson {
     private CanonicalJson() {}
 

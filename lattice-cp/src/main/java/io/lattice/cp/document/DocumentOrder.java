@@ -8,8 +8,8 @@ import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.Comparator;
 
-/// Brings the parts of a document whose order means nothing into one order, and drops parts that say nothing, so that what
-/// says the same is the same.
+/// Normalizes manifest documents so that equivalent documents are equal. It sorts the lists whose
+/// order has no meaning and drops empty sections.
 final class DocumentOrder {
     private DocumentOrder() {}
 

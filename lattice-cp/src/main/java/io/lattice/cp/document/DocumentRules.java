@@ -16,7 +16,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 
-/// What must hold of each document and of all together.
+/// Validates the tenant and group documents of a manifest, both individually and against each
+/// other.
 final class DocumentRules {
     /// etcd's greatest TTL.
     private static final long TTL_SECONDS_MAX = 9_000_000_000L;
@@ -37,12 +38,12 @@ final class DocumentRules {
         this.groups = groups;
     }
 
-    /// All that is wrong, in the order of the keys.
+    /// Returns all problems, in key order.
     static List<Problem> check(
             SortedMap<String, TenantDocument> tenants, SortedMap<String, GroupDocument> groups) {
         DocumentRules rules = new DocumentRules(tenants, groups);
         if (groups.isEmpty()) {
-            // Nobody means that: a prefix deleted by mistake must not take all tenants away.
+            // This is never intended: deleting the prefix by mistake must not remove all tenants.
             rules.add(ManifestDocuments.GROUPS, "", "no group", "at least one");
         }
         groups.forEach(rules::group);
@@ -100,7 +101,8 @@ final class DocumentRules {
         }
     }
 
-    /// A node is the same in all its groups, and no two nodes have one address.
+    /// Checks that a node has the same addresses in all its groups, and that no two nodes share a
+    /// Raft address.
     private void nodes() {
         Map<String, Replica> byId = new HashMap<>();
         Map<Object, String> byAddress = new HashMap<>();
@@ -229,7 +231,8 @@ final class DocumentRules {
         }
     }
 
-    /// What stands for one tenant stands for no other, nor twice for one.
+    /// Checks that each certificate identity, server name and keyspace (key prefix ID) occurs only
+    /// once across all tenants.
     private void tenantsTogether() {
         Map<String, String> identities = new HashMap<>();
         Map<String, String> serverNames = new HashMap<>();

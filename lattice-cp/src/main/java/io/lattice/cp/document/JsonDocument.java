@@ -18,15 +18,17 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Reads protobuf JSON field by field, so that all that is wrong is named at once: protobuf's own reader ends at the first
-/// problem and doesn't say where it is. What isn't allowed is left out of the message.
+/// Parses protobuf JSON field by field in order to report all problems at once. Protobuf's own
+/// parser stops at the first problem and does not report its location. Invalid fields are left out
+/// of the parsed message.
 ///
-/// Takes what protobuf JSON takes for the kinds of fields that documents have: names in either spelling, whole numbers as
-/// numbers or text, enums by name or number, and null for what is absent.
+/// For the field types that manifest documents use, this parser accepts the same input as protobuf
+/// JSON: either spelling of a field name, integers as numbers or strings, enums by name or number,
+/// and null for an absent field.
 final class JsonDocument {
     private static final int NUMBER_CHARACTERS_MAX = 40;
 
-    /// Takes a problem: the path of the field, what was found, and what is allowed.
+    /// Receives each problem: the field's path, the value found, and the values allowed.
     private final Sink sink;
 
     private final JsonReader reader;
@@ -41,14 +43,14 @@ final class JsonDocument {
         this.sink = sink;
     }
 
-    /// Reads a text that is one document.
+    /// Parses a text that contains one document.
     static void read(String json, Message.Builder target, Sink sink) {
         parse(json, sink, document -> document.object(target, ""));
     }
 
-    /// Reads an object whose members the caller knows.
+    /// Parses an object whose members the caller interprets.
     ///
-    /// @param member given a member's name and a way to read its value; it must read it
+    /// @param member receives each member's name and a parser, and must consume the value
     static void members(String json, Sink sink, BiConsumer<String, JsonDocument> member) {
         parse(json, sink, document -> document.members("", member));
     }
@@ -74,7 +76,7 @@ final class JsonDocument {
         }
     }
 
-    /// The first line: what follows is for programmers.
+    /// Returns the first line of a syntax error. The remaining lines are meant for programmers.
     private static String syntax(Exception e) {
         String message =
                 e instanceof MalformedJsonException
@@ -86,7 +88,7 @@ final class JsonDocument {
                 .replaceFirst("^Use JsonReader.* to accept malformed", "malformed");
     }
 
-    /// Carries a syntax error through a caller's function.
+    /// An unchecked wrapper that carries a syntax error through a caller's callback.
     private static final class Broken extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -100,9 +102,9 @@ final class JsonDocument {
         }
     }
 
-    /// Reads the value at hand as an object of further members.
+    /// Reads the current value as a nested object.
     ///
-    /// @param path of the value
+    /// @param path the value's path
     void nested(String path, BiConsumer<String, JsonDocument> member) {
         try {
             members(path, member);
@@ -111,9 +113,9 @@ final class JsonDocument {
         }
     }
 
-    /// Reads the value at hand as a message.
+    /// Reads the current value as a protobuf message.
     ///
-    /// @param path of the value
+    /// @param path the value's path
     void message(Message.Builder target, String path) {
         try {
             object(target, path);
@@ -122,7 +124,7 @@ final class JsonDocument {
         }
     }
 
-    /// Passes over the value at hand.
+    /// Skips the current value.
     void skip() {
         try {
             reader.skipValue();
@@ -303,7 +305,7 @@ final class JsonDocument {
         return value;
     }
 
-    /// Takes the value at hand, and says what it is.
+    /// Consumes the current value and returns a description of it.
     private String taken() throws IOException {
         JsonToken token = reader.peek();
         return switch (token) {

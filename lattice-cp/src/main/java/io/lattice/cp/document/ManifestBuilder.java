@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Makes a manifest of good documents.
+/// Builds a [Manifest] from validated tenant and group documents.
 final class ManifestBuilder {
     private ManifestBuilder() {}
 
@@ -74,8 +74,8 @@ final class ManifestBuilder {
                         : otherwise.spaceRecovery());
     }
 
-    /// What the document gives wins: the configuration's values give way to it, so that the same document is good on every
-    /// node.
+    /// Merges the lease TTLs. Configured defaults are adjusted to fit the document's values, so
+    /// that the same document is valid on every node.
     private static LeaseTtlPolicy leaseTtl(LeaseTtl given, LeaseTtlPolicy otherwise) {
         long least =
                 given.hasMinSeconds()

@@ -11,11 +11,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What has to be put and deleted to get from one manifest to another.
+/// The puts and deletes that turn one manifest in the control plane into another.
 ///
 /// @param put new values by key, as canonical JSON
-/// @param deleted keys
-/// @param lines the same for people, field by field
+/// @param deleted the keys to delete
+/// @param lines a human-readable description of the changes, field by field
 public record ManifestDifference(
         SortedMap<String, String> put, List<String> deleted, List<String> lines) {
     public ManifestDifference {
@@ -24,9 +24,9 @@ public record ManifestDifference(
         lines = List.copyOf(lines);
     }
 
-    /// Compares what a control plane has with documents.
+    /// Compares the control plane's contents with the desired documents.
     ///
-    /// @param before every key under the prefix, with whatever it holds
+    /// @param before every key under the prefix with its value, valid or not
     public static ManifestDifference between(
             Map<String, ByteString> before, ManifestDocuments after) {
         SortedMap<String, JsonObject> updated = after.json();
@@ -56,7 +56,7 @@ public record ManifestDifference(
         return new ManifestDifference(put, deleted, lines);
     }
 
-    /// Whether there is nothing to do.
+    /// Returns whether there are no changes.
     public boolean isEmpty() {
         return put.isEmpty() && deleted.isEmpty();
     }
@@ -74,7 +74,8 @@ public record ManifestDifference(
         }
     }
 
-    /// Fields by their paths; replicas go by their node ids, and other lists are values.
+    /// Returns the fields by path. Replicas are indexed by node ID, and other lists count as single
+    /// values.
     private static SortedMap<String, String> flat(JsonObject document) {
         SortedMap<String, String> fields = new TreeMap<>();
         flatten("", document, fields);

@@ -22,15 +22,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// All documents of a control plane, read, and free of contradictions. Immutable.
+/// The parsed and validated set of all tenant and group documents in a control plane. The documents
+/// are consistent with each other. Immutable.
 public final class ManifestDocuments {
-    /// What the keys of documents begin with.
+    /// The key prefix of all documents.
     public static final String PREFIX = "/clustor/v1/";
 
     static final String TENANTS = PREFIX + "tenants/";
     static final String GROUPS = PREFIX + "groups/";
 
-    /// Further documents aren't looked at.
+    /// A larger set of documents is rejected without being parsed.
     private static final int DOCUMENTS_MAX = 100_000;
 
     private static final int DOCUMENT_BYTES_MAX = 1 << 20;
@@ -46,14 +47,14 @@ public final class ManifestDocuments {
         this.digest = digest(canonical());
     }
 
-    /// What became of documents.
+    /// The result of validating a set of documents.
     public sealed interface Outcome {
-        /// They are good.
+        /// The result for valid documents.
         record Good(ManifestDocuments documents) implements Outcome {}
 
-        /// They are refused whole.
+        /// The result for invalid documents, which are rejected as a whole.
         ///
-        /// @param problems all of them; never empty
+        /// @param problems all problems found; never empty
         record Refused(List<Problem> problems) implements Outcome {
             public Refused {
                 problems = List.copyOf(problems);
@@ -61,7 +62,7 @@ public final class ManifestDocuments {
         }
     }
 
-    /// Reads documents by their keys, and checks each of them and all together.
+    /// Parses the documents and validates them, individually and against each other.
     ///
     /// @param values every key under [#PREFIX]
     public static Outcome parse(Map<String, ByteString> values) {
@@ -128,9 +129,9 @@ public final class ManifestDocuments {
         }
     }
 
-    /// Makes documents of messages that were read otherwise.
+    /// Normalizes and validates documents that are already parsed.
     ///
-    /// @param problems found so far
+    /// @param problems the problems found so far
     static Outcome check(
             Map<String, TenantDocument> tenants,
             Map<String, GroupDocument> groups,
@@ -146,30 +147,31 @@ public final class ManifestDocuments {
                 : new Outcome.Refused(all);
     }
 
-    /// Tenants by name.
+    /// Returns the tenant documents by name.
     public SortedMap<String, TenantDocument> tenants() {
         return tenants;
     }
 
-    /// Groups by name.
+    /// Returns the group documents by name.
     public SortedMap<String, GroupDocument> groups() {
         return groups;
     }
 
-    /// SHA-256 over all documents in the order of their keys: for each its key, a space, its canonical JSON, and a line feed.
-    /// Spelling, white space and the order of lists don't matter.
+    /// Returns the SHA-256 of all documents in key order. Each document contributes its key, a
+    /// space, its canonical JSON and a line feed. Spelling, white space and the order of unordered
+    /// lists do not affect the digest.
     public String digest() {
         return digest;
     }
 
-    /// The documents by their keys, as JSON in its canonical form.
+    /// Returns the canonical JSON of each document, by key.
     public SortedMap<String, String> canonical() {
         SortedMap<String, String> values = new TreeMap<>();
         json().forEach((key, document) -> values.put(key, document.toString()));
         return values;
     }
 
-    /// One document in its canonical form; null if it can't be read.
+    /// Returns one document in canonical form, or null if it cannot be parsed.
     static @Nullable JsonObject canonical(String key, ByteString value) {
         List<Problem> problems = new ArrayList<>();
         String json = text(key, value, problems);
@@ -184,9 +186,10 @@ public final class ManifestDocuments {
                 ofTenant ? DocumentOrder.of(tenant.build()) : DocumentOrder.of(group.build()));
     }
 
-    /// Keys of documents on which others rest: a tenant on that of its group, and all on one group at all.
+    /// Returns the keys of the documents that the given documents depend on. A tenant depends on
+    /// its group. The first group is always included, because at least one group must exist.
     ///
-    /// @param keys of those others
+    /// @param keys the keys of the dependent documents
     public SortedSet<String> neededBy(Collection<String> keys) {
         SortedSet<String> needed = new TreeSet<>();
         needed.add(GROUPS + groups.firstKey());
@@ -208,7 +211,7 @@ public final class ManifestDocuments {
         return values;
     }
 
-    /// All documents as one file: what [ManifestFiles] reads.
+    /// Returns all documents as one file in the format that [ManifestFiles] reads.
     public String file() {
         JsonObject file = new JsonObject();
         JsonObject allGroups = new JsonObject();
@@ -220,9 +223,9 @@ public final class ManifestDocuments {
         return new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create().toJson(file);
     }
 
-    /// The manifest that these documents make on a node.
+    /// Builds a node's manifest from these documents.
     ///
-    /// @param defaults what the node's configuration says where a document says nothing
+    /// @param defaults the node's configured values for settings that a document omits
     public Manifest manifest(TenantDefaults defaults) {
         return ManifestBuilder.build(this, defaults);
     }
@@ -233,7 +236,7 @@ public final class ManifestDocuments {
         return Sha256.tagged(text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /// Documents are equal if they say the same.
+    /// Compares the documents by their normalized content.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof ManifestDocuments documents

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Reads documents from files: JSON objects with the members `groups` and `tenants`, each an object of documents by name. Several
-/// files are read as one.
+/// Reads manifest documents from JSON files. Each file is an object with the members `groups` and
+/// `tenants`, each of which maps names to documents. Several files are merged into one set.
 public final class ManifestFiles {
     static final String GROUPS = "groups";
     static final String TENANTS = "tenants";
@@ -21,7 +21,7 @@ public final class ManifestFiles {
 
     /// Adds a file.
     ///
-    /// @param name what problems call it
+    /// @param name the file's name in problem reports
     public void add(String name, String json) {
         JsonDocument.Sink sink =
                 (field, found, allowed) -> problems.add(new Problem(name, field, found, allowed));
@@ -69,15 +69,17 @@ public final class ManifestFiles {
         }
     }
 
-    /// The files' documents alone.
+    /// Validates the files' documents as a complete manifest.
     public ManifestDocuments.Outcome alone() {
         return ManifestDocuments.check(tenants, groups, problems);
     }
 
-    /// The files' documents in the place of those of the same keys.
+    /// Overlays the files' documents on the existing ones, replacing those with the same key, and
+    /// validates the result.
     ///
-    /// @param before what the control plane has, good or not: files may mend it
-    /// @param prune whether documents go that the files don't have
+    /// @param before the control plane's contents, which may be invalid because the files may
+    ///     repair them
+    /// @param prune whether to drop the documents that are not in the files
     public ManifestDocuments.Outcome over(Map<String, ByteString> before, boolean prune) {
         if (prune || !problems.isEmpty()) {
             return alone();

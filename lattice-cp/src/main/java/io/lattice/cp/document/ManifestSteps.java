@@ -8,13 +8,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// What must hold between a manifest and the one that follows it.
+/// Validates the transition from one manifest to the next. A tenant may not change its group or
+/// lower its routing epoch, and a Raft group must keep at least one of its voters.
 public final class ManifestSteps {
     private ManifestSteps() {}
 
-    /// All that keeps documents from following others; empty if nothing does.
+    /// Returns all problems that forbid the transition, or an empty list if it is allowed.
     ///
-    /// @param before those that are in force
+    /// @param before the documents in force
     public static List<Problem> problems(ManifestDocuments before, ManifestDocuments after) {
         List<Problem> problems = new ArrayList<>();
         after.tenants()
@@ -34,7 +35,8 @@ public final class ManifestSteps {
         return problems;
     }
 
-    /// Nodes that know of no former voter would found the group a second time.
+    /// Requires a common voter. Nodes that know none of the former voters would bootstrap the group
+    /// a second time.
     private static void step(
             String key, GroupDocument before, GroupDocument after, List<Problem> problems) {
         Set<String> former = voters(before);

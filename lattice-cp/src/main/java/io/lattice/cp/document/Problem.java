@@ -1,11 +1,12 @@
 package io.lattice.cp.document;
 
-/// Something wrong with a manifest.
+/// A validation error in a manifest.
 ///
-/// @param document the key of the document, or the file that it stands in; empty if it is about the manifest as a whole
-/// @param field path of the field, such as `quotas.requestsPerSecond`; empty if it is about the document as a whole
+/// @param document the document's key or file; empty if the error concerns the whole manifest
+/// @param field the field's path, such as `quotas.requestsPerSecond`; empty if the error concerns
+///     the whole document
 /// @param found the offending value
-/// @param allowed what would do
+/// @param allowed a description of the valid values
 public record Problem(String document, String field, String found, String allowed) {
     private static final int SHOWN_CHARACTERS_MAX = 120;
 

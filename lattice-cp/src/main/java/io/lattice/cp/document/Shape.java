@@ -5,10 +5,10 @@ import java.net.URISyntaxException;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/// What a text in a document looks like.
+/// The required format of a string field in a manifest document.
 ///
-/// @param accepts the texts that do
-/// @param allowed the same for people
+/// @param accepts tests whether a string has the format
+/// @param allowed a human-readable description of the format
 record Shape(Predicate<String> accepts, String allowed) {
     static final Shape NAME =
             new Shape(

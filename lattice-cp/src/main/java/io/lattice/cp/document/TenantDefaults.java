@@ -5,7 +5,7 @@ import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
 import java.time.Duration;
 
-/// What a node's configuration says about tenants whose document says nothing.
+/// The values from a node's configuration that apply when a tenant's document omits a setting.
 public record TenantDefaults(
         LeaseTtlPolicy leaseTtl,
         QuotaPolicy quota,

@@ -1,5 +1,6 @@
-/// The documents of the control plane: reading them, saying everything that is wrong with them, and making a manifest of them.
-/// Pure functions; any thread may call them. Knows nothing of where documents come from.
+/// Parses and validates the control plane's tenant and group documents, reports all their problems,
+/// and builds a manifest from them. The functions are pure, and any thread may call them. This
+/// package does not know where the documents come from.
 @NullMarked
 package io.lattice.cp.document;
 

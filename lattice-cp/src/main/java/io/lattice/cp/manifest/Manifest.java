@@ -14,14 +14,16 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The tenants and the Raft groups of a cluster at one moment. Immutable, and never contradictory:
-/// each tenant's group exists, and no two tenants share a keyspace or a TLS server name.
+/// An immutable snapshot of a cluster's tenants and Raft groups. It is always consistent: each
+/// tenant's group exists, and no two tenants share a TLS server name or a keyspace (the ID that
+/// prefixes a tenant's keys).
 ///
 /// @param tenants by name
 /// @param groups by id
-/// @param digest "sha256:" and hexadecimal digits: the same on every node that has the same manifest
+/// @param digest "sha256:" and hexadecimal digits: the same on every node that has the same
+///     manifest
 public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, String digest) {
-    /// No tenants and no groups: what a node knows before it has heard of any manifest.
+    /// The manifest without tenants or groups, which a node uses until it receives one.
     public static final Manifest EMPTY = new Manifest(Map.of(), Map.of());
 
     public Manifest {
@@ -53,7 +55,7 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
                         }));
     }
 
-    /// A manifest that wasn't made from documents: its digest is that of its values.
+    /// Creates a manifest that has no source documents. Its digest is computed from its values.
     public Manifest(Map<String, Tenant> tenants, Map<String, Group> groups) {
         this(tenants, groups, digest(tenants, groups));
     }
@@ -62,15 +64,15 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
         return Sha256.tagged(ManifestText.of(tenants, groups).getBytes(StandardCharsets.UTF_8));
     }
 
-    /// One tenant.
+    /// The placement and settings of one tenant.
     ///
     /// @param keyspace the id that all its keys begin with; positive
     /// @param group the Raft group that holds it
-    /// @param routingEpoch counts the moves of the tenant; positive
-    /// @param access which clients it is for
-    /// @param leaseTtl the TTLs it may have
-    /// @param quota how much it may use
-    /// @param service how it is served
+    /// @param routingEpoch counts the tenant's moves between groups; positive
+    /// @param access the clients that may use it
+    /// @param leaseTtl its lease TTL limits
+    /// @param quota its rate and storage limits
+    /// @param service its service settings
     public record Tenant(
             int keyspace,
             String group,
@@ -95,7 +97,7 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
             Objects.requireNonNull(service, "service");
         }
 
-        /// A tenant that is served as usual.
+        /// Creates a tenant with the default service settings.
         public Tenant(
                 int keyspace,
                 String group,
@@ -107,13 +109,13 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
         }
     }
 
-    /// How a tenant is served.
+    /// The settings that control how a tenant is served.
     ///
     /// @param active whether its calls are served at all
     /// @param watchIdleTimeout a watch stream without a watcher ends after this time
-    /// @param compaction which history is compacted by itself
+    /// @param compaction the policy for automatic compaction
     public record Service(boolean active, Duration watchIdleTimeout, CompactionPolicy compaction) {
-        /// Active, with the timeout that the configuration has by default.
+        /// The default settings: active, with the configuration's default watch idle timeout.
         public static final Service USUAL = new Service(true, Duration.ofMinutes(5));
 
         public Service {
@@ -126,12 +128,13 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
             Objects.requireNonNull(compaction, "compaction");
         }
 
-        /// A tenant whose history nobody compacts by itself.
+        /// Creates settings without automatic compaction.
         public Service(boolean active, Duration watchIdleTimeout) {
             this(active, watchIdleTimeout, CompactionPolicy.OFF);
         }
 
-        /// Without what isn't given, since a manifest's digest is taken of it.
+        /// Omits the compaction policy if it is off, because this text is part of a manifest's
+        /// digest.
         @Override
         public String toString() {
             return "Service[active="
@@ -145,13 +148,13 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
         }
     }
 
-    /// Which clients a tenant is for.
+    /// The certificate identities and TLS server names that map clients to a tenant.
     ///
-    /// @param identities common names and subject alternative names of client certificates that may use the tenant; in a
-    ///     manifest from a configuration, one may stand with several tenants
+    /// @param identities common names and subject alternative names of client certificates that may
+    ///     use the tenant; in a manifest built from a configuration, several tenants may share one
     /// @param serverNames TLS server names, in lower case, under which clients reach the tenant
     public record Access(Set<String> identities, Set<String> serverNames) {
-        /// Nobody in particular.
+        /// No identities and no server names.
         public static final Access NONE = new Access(Set.of(), Set.of());
 
         public Access {
@@ -159,7 +162,7 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
             serverNames = Set.copyOf(serverNames);
         }
 
-        /// In one order, since the manifest's digest is taken of it.
+        /// Lists the names in sorted order, because this text is part of a manifest's digest.
         @Override
         public String toString() {
             return "Access[identities="
@@ -170,7 +173,7 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
         }
     }
 
-    /// When a write is acknowledged.
+    /// The condition under which a Raft group acknowledges a write.
     public enum Durability {
         /// When a majority of the voters have it on disk.
         QUORUM,
@@ -180,11 +183,11 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
         ASYNC
     }
 
-    /// One Raft group.
+    /// The members and durability mode of one Raft group.
     ///
     /// @param voters its voting members in a fixed order; never empty
-    /// @param listeners those that have the data and don't vote
-    /// @param durability when a write is acknowledged; null: up to each node's configuration
+    /// @param listeners the members that replicate the data but do not vote
+    /// @param durability when a write is acknowledged, or null to use each node's configuration
     public record Group(
             List<Replica> voters, List<Replica> listeners, @Nullable Durability durability) {
         public Group {
@@ -195,23 +198,23 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
             }
         }
 
-        /// A group of voters only.
+        /// Creates a group that has only voters.
         public Group(List<Replica> voters) {
             this(voters, List.of());
         }
 
-        /// A group whose writes are acknowledged as the configuration says.
+        /// Creates a group that uses each node's configured durability.
         public Group(List<Replica> voters, List<Replica> listeners) {
             this(voters, listeners, null);
         }
 
-        /// Whether a node is a member, in whichever role.
+        /// Returns whether the node is a member in any role.
         public boolean hasNode(String nodeId) {
             return Stream.concat(voters.stream(), listeners.stream())
                     .anyMatch(member -> member.nodeId().equals(nodeId));
         }
 
-        /// Without what isn't given, since a manifest's digest is taken of it.
+        /// Omits the durability if it is unset, because this text is part of a manifest's digest.
         @Override
         public String toString() {
             return "Group[voters=%s, listeners=%s%s]"
@@ -234,7 +237,7 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
             clientUrls = List.copyOf(clientUrls);
         }
 
-        /// A member whose client URLs the manifest doesn't know.
+        /// Creates a member without client URLs.
         public Replica(String nodeId, String raftAddress) {
             this(nodeId, raftAddress, List.of());
         }

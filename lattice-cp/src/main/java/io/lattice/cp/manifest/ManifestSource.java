@@ -3,20 +3,21 @@ package io.lattice.cp.manifest;
 import io.lattice.cp.cache.CacheState;
 import java.time.Duration;
 
-/// Where a node's manifest comes from.
+/// Supplies a node's current manifest (the cluster's tenants and Raft groups) and reports its
+/// freshness.
 @FunctionalInterface
 public interface ManifestSource {
-    /// The newest manifest that is known; [Manifest#EMPTY] before there is any. Never blocks; any
-    /// thread may call it.
+    /// Returns the latest known manifest, or [Manifest#EMPTY] if there is none yet. Never blocks,
+    /// and any thread may call it.
     Manifest current();
 
-    /// How fresh it is. Never blocks; any thread may call it, on the way of each request too. A source without a control
-    /// plane is always fresh.
+    /// Returns the manifest's freshness. Never blocks, and any thread may call it, even for every
+    /// request. A source without a control plane is always fresh.
     default CacheState state() {
         return CacheState.FRESH;
     }
 
-    /// The time since the control plane last confirmed it.
+    /// Returns the time since the control plane last confirmed the manifest.
     default Duration age() {
         return Duration.ZERO;
     }

@@ -10,9 +10,11 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// All values of a manifest as one text, of which the digest is taken if it wasn't made from documents.
+/// Renders all values of a manifest as text, from which the digest is computed when the manifest
+/// has no source documents.
 ///
-/// It is the records' own text, spelt out: for that one the JVM makes fifty classes, at each start of a node anew.
+/// The text equals the records' generated `toString` output. It is built explicitly because the
+/// generated methods make the JVM create fifty classes at every node start.
 final class ManifestText {
     private ManifestText() {}
 
@@ -20,7 +22,7 @@ final class ManifestText {
         return inOrder(tenants, ManifestText::of) + "\n" + inOrder(groups, ManifestText::of);
     }
 
-    /// The maps of a manifest have no order of their own.
+    /// Renders a map in key order, because a manifest's maps are unordered.
     private static <T> String inOrder(Map<String, T> values, Function<T, String> text) {
         return new TreeMap<>(values)
                 .entrySet().stream()

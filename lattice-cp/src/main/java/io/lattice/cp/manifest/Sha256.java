@@ -4,11 +4,11 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/// Digests of manifests and names.
+/// Computes SHA-256 digests of manifests and names.
 public final class Sha256 {
     private Sha256() {}
 
-    /// The 32 bytes.
+    /// Returns the 32-byte digest.
     public static byte[] digest(byte[] content) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(content);
@@ -17,7 +17,7 @@ public final class Sha256 {
         }
     }
 
-    /// `sha256:` and 64 hexadecimal digits.
+    /// Returns the digest as `sha256:` followed by 64 hexadecimal digits.
     public static String tagged(byte[] content) {
         return "sha256:" + HexFormat.of().formatHex(digest(content));
     }

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The manifest of a cluster without a control plane: the tenants of the configuration, all in one group of all configured
-/// nodes. It never changes.
+/// Supplies the fixed manifest of a cluster that has no control plane. It places all configured
+/// tenants in one Raft group that consists of all configured nodes.
 public final class StandaloneManifest implements ManifestSource {
     /// The group's id.
     public static final String GROUP = "g1";
@@ -22,26 +22,26 @@ public final class StandaloneManifest implements ManifestSource {
 
     private final Manifest manifest;
 
-    /// What the configuration says about a tenant.
+    /// The configured settings of one tenant.
     ///
-    /// @param access which clients it is for
-    /// @param leaseTtl the TTLs it may have
-    /// @param quota how much it may use
-    /// @param service how it is served
+    /// @param access the clients that may use it
+    /// @param leaseTtl its lease TTL limits
+    /// @param quota its rate and storage limits
+    /// @param service its service settings
     public record Entry(
             Manifest.Access access,
             LeaseTtlPolicy leaseTtl,
             QuotaPolicy quota,
             Manifest.Service service) {
-        /// A tenant that is served as usual.
+        /// Creates an entry with the default service settings.
         public Entry(Manifest.Access access, LeaseTtlPolicy leaseTtl, QuotaPolicy quota) {
             this(access, leaseTtl, quota, Manifest.Service.USUAL);
         }
     }
 
-    /// Makes the manifest from the configuration's static values.
+    /// Builds the manifest from the static configuration.
     ///
-    /// @param tenants by name; no two of them with one [#keyspace(String)]
+    /// @param tenants the tenants by name; no two may have the same [#keyspace(String)]
     /// @param voters all nodes of the cluster
     public StandaloneManifest(Map<String, Entry> tenants, List<Manifest.Replica> voters) {
         Map<String, Manifest.Tenant> entries = new HashMap<>();
@@ -59,9 +59,9 @@ public final class StandaloneManifest implements ManifestSource {
         this.manifest = new Manifest(entries, Map.of(GROUP, new Manifest.Group(voters)));
     }
 
-    /// The keyspace of a tenant: 1 for "default", else 31 bits of the name's SHA-256. It follows from the name alone, so that
-    /// no order and no edit of the configuration, and no difference between two nodes' files, gives one tenant the keys of
-    /// another.
+    /// Returns a tenant's keyspace, the ID that prefixes its keys: 1 for "default", otherwise 31
+    /// bits of the name's SHA-256. It depends only on the name, so reordering or editing the
+    /// configuration, or a difference between nodes' files, cannot give one tenant another's keys.
     public static int keyspace(String tenant) {
         if (tenant.equals(FIRST_TENANT)) {
             return FIRST_KEYSPACE;

@@ -1,6 +1,6 @@
-/// What the control plane says about tenants and Raft groups: [Manifest], an immutable picture of all
-/// of it, and where it comes from. Values only; any thread may read them. Knows neither the gateway
-/// nor the store.
+/// Defines [Manifest], an immutable snapshot of a cluster's tenants and Raft groups, and the
+/// sources that supply it. Any thread may read these values. This package depends on neither the
+/// server modules nor the store.
 @NullMarked
 package io.lattice.cp.manifest;
 

@@ -2,18 +2,18 @@ package io.lattice.cp.policy;
 
 import java.time.Duration;
 
-/// Which part of a tenant's history is kept, while the rest is compacted without anybody asking for it.
+/// A tenant's automatic compaction policy, which determines how much history is retained.
 public sealed interface CompactionPolicy {
-    /// Nothing is compacted by itself.
+    /// The policy that disables automatic compaction.
     CompactionPolicy OFF = new Off();
 
     /// The longest time for which history can be kept.
     Duration RETENTION_MAX = Duration.ofDays(365);
 
-    /// Nothing is compacted by itself.
+    /// Disables automatic compaction.
     record Off() implements CompactionPolicy {}
 
-    /// What was written in the last while is kept.
+    /// Retains the history written within the given period.
     record Periodic(Duration retention) implements CompactionPolicy {
         public Periodic {
             if (retention.toSeconds() < 1 || retention.compareTo(RETENTION_MAX) > 0) {
@@ -23,7 +23,7 @@ public sealed interface CompactionPolicy {
         }
     }
 
-    /// The newest revisions are kept, so many.
+    /// Retains the given number of most recent revisions.
     record Revisions(long retention) implements CompactionPolicy {
         public Revisions {
             if (retention < 1) {
@@ -33,12 +33,14 @@ public sealed interface CompactionPolicy {
         }
     }
 
-    /// Keeps what was written in the last while; zero: compacts nothing.
+    /// Returns a policy that retains history for the given period. Zero disables automatic
+    /// compaction.
     static CompactionPolicy periodic(Duration retention) {
         return retention.isZero() ? OFF : new Periodic(retention);
     }
 
-    /// Keeps so many revisions; zero: compacts nothing.
+    /// Returns a policy that retains the given number of revisions. Zero disables automatic
+    /// compaction.
     static CompactionPolicy revisions(long retention) {
         return retention == 0 ? OFF : new Revisions(retention);
     }

@@ -2,11 +2,11 @@ package io.lattice.cp.policy;
 
 import java.time.Duration;
 
-/// The TTLs that a tenant's leases may have.
+/// The minimum, default and maximum TTL of a tenant's leases.
 ///
-/// @param minimum what a lease gets that asks for less
-/// @param defaultTtl what a lease gets that asks for none; at least the minimum
-/// @param maximum the longest; at least the default
+/// @param minimum the TTL granted when a client requests less
+/// @param defaultTtl the TTL granted when a client requests none; at least the minimum
+/// @param maximum the longest TTL granted; at least the default
 public record LeaseTtlPolicy(Duration minimum, Duration defaultTtl, Duration maximum) {
     public LeaseTtlPolicy {
         if (minimum.isNegative() || minimum.isZero()) {
@@ -23,10 +23,10 @@ public record LeaseTtlPolicy(Duration minimum, Duration defaultTtl, Duration max
         }
     }
 
-    /// The TTL that a lease is granted.
+    /// Returns the TTL to grant for a request.
     ///
-    /// @param seconds what the client asks for; zero or less is none in particular
-    /// @return in seconds
+    /// @param seconds the requested TTL; zero or less selects the default
+    /// @return the TTL in seconds
     public long grant(long seconds) {
         return seconds <= 0
                 ? defaultTtl.toSeconds()

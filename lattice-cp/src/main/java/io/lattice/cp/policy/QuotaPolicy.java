@@ -1,11 +1,11 @@
 package io.lattice.cp.policy;
 
-/// How much a tenant may use. Zero stands for no limit.
+/// A tenant's rate and storage limits. Zero means no limit.
 ///
-/// @param requestsPerSecond calls that a node takes from the tenant in a second
-/// @param bytesPerSecond bytes that a node takes from and sends to the tenant in a second
-/// @param storedBytes what the tenant's keys and their history may take on the disk
-/// @param spaceRecovery what ends the refusal of writes that follows on storing more
+/// @param requestsPerSecond the calls per second that one node accepts from the tenant
+/// @param bytesPerSecond the bytes per second that one node receives from and sends to the tenant
+/// @param storedBytes the disk space for the tenant's keys and their history
+/// @param spaceRecovery how writes are enabled again after the storage limit was exceeded
 public record QuotaPolicy(
         long requestsPerSecond,
         long bytesPerSecond,
@@ -14,11 +14,11 @@ public record QuotaPolicy(
     /// No limit at all.
     public static final QuotaPolicy UNLIMITED = new QuotaPolicy(0, 0, 0, SpaceRecovery.MANUAL);
 
-    /// How the alarm NOSPACE ends.
+    /// Determines how a tenant's NOSPACE alarm is cleared.
     public enum SpaceRecovery {
         /// An operator disarms it, as in etcd.
         MANUAL,
-        /// It ends once enough is deleted and compacted.
+        /// The alarm clears once enough data is deleted and compacted.
         AUTOMATIC
     }
 

@@ -1,5 +1,5 @@
-/// What a tenant may have: rules by which the gateway settles a request before it is replicated. Values
-/// only; any thread may read them.
+/// Per-tenant policies for lease TTLs, quotas and compaction, which a node applies before a request
+/// is replicated. All types are immutable values that any thread may read.
 @NullMarked
 package io.lattice.cp.policy;
 

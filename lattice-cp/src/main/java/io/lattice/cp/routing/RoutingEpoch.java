@@ -1,7 +1,7 @@
 package io.lattice.cp.routing;
 
-/// Counts the moves of a tenant. Every replicated command carries the epoch it was routed by, so that a
-/// command routed before a move is refused after it.
+/// A counter of a tenant's moves between Raft groups. Every replicated command carries the epoch
+/// under which it was routed, so a command routed before a move is rejected after it.
 ///
 /// @param value positive; higher is later
 public record RoutingEpoch(long value) {

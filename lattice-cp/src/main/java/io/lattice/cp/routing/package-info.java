@@ -1,5 +1,5 @@
-/// From a tenant's name to where its data is: keyspace, Raft group and routing epoch. Values only; any
-/// thread may read them.
+/// Maps a tenant's name to its keyspace (the ID that prefixes its keys), Raft group and routing
+/// epoch. Any thread may read these values.
 @NullMarked
 package io.lattice.cp.routing;
 
