@@ -7,13 +7,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Waits for conditions, never for a time to pass.
+/// Polls for a condition with a timeout, so that tests need no fixed sleeps.
 public final class Await {
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /// A condition often asks a server, which takes processor time from what is waited for. So there are fewer looks the longer it
-    /// takes: the pause is this part of the time so far.
+    /// The pause between polls is the elapsed time divided by this value. Polling backs off because
+    /// a condition often queries a server, which takes CPU time from the awaited work.
     private static final int PAUSE_PART = 16;
 
     private Await() {}
@@ -53,7 +53,7 @@ public final class Await {
         }
     }
 
-    /// [#until(String, Duration, Callable, Supplier)] without more to print.
+    /// Calls [#until(String, Duration, Callable, Supplier)] without extra diagnostics.
     public static void until(String what, Duration limit, Callable<Boolean> condition) {
         until(what, limit, condition, () -> "");
     }

@@ -20,16 +20,19 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import org.rocksdb.util.Environment;
 
-/// What all nodes that the tests start from the same jars would do anew: to load and link their classes, which takes half the
-/// processor time of a start, and to unpack the native libraries. Three nodes are run for it when it is first asked for.
+/// Builds a JVM ahead-of-time cache and unpacks the native libraries once for all test nodes that
+/// start from the same jars. Loading and linking classes otherwise takes half the CPU time of each
+/// start. On first use, a three-node training run creates the cache.
 final class ClassCache {
-    /// Of the start of nodes without a cache, and of their end, before which the JVM assembles it.
+    /// The timeout for starting uncached nodes, and for their shutdown, during which the JVM writes
+    /// the cache.
     private static final Duration LIMIT = Duration.ofMinutes(4);
 
     private static final int NODES = 3;
     private static final int REQUESTS = 500;
 
-    /// One whose orderly stop takes too long ends without leaving a cache.
+    /// Extends the shutdown timeout, because a node that exceeds it exits without writing the
+    /// cache.
     private static final String PATIENCE =
             "[admin]\nshutdown_timeout_ms = %d\n".formatted(LIMIT.toMillis());
 
@@ -40,7 +43,8 @@ final class ClassCache {
 
     private ClassCache() {}
 
-    /// Options for a JVM that runs `command` on `classPath`; none if there can't be a cache, since folders are on the class path.
+    /// Returns the cache options for a JVM that runs `command`. Returns none if `classPath`
+    /// contains directories, which prevent caching.
     static synchronized List<String> options(List<String> command, List<Path> classPath) {
         if (made.isEmpty() && classPath.stream().allMatch(Files::isRegularFile)) {
             Path cache = find(command, classPath);
@@ -144,7 +148,7 @@ final class ClassCache {
         TestCluster.deleteTree(directory);
     }
 
-    /// Nodes without a cache, of which the first one leaves what it has loaded.
+    /// Starts the uncached nodes of the training run. The first node writes the class cache.
     ///
     /// @param java the command line up to the node's arguments
     record Trainees(LatticeKind lattice, List<String> java, Path cache) implements ServerKind {

@@ -7,10 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Lattice nodes in one process, for tests that end none alone. They talk to each other as others do; but classes are loaded and
-/// compiled once, which is most of what a test node costs.
+/// Runs all Lattice nodes of a test cluster in one process, for tests that never stop a single
+/// node. The nodes communicate as usual, but classes are loaded and compiled only once, which saves
+/// most of a test node's cost.
 ///
-/// Not a thing to do with real ones: they would end together.
+/// This is unsuitable for production, because the nodes would fail together.
 public record CombinedNodes(LatticeKind lattice) implements ServerKind {
     private static final String HEAP = "-Xmx";
 
@@ -33,7 +34,8 @@ public record CombinedNodes(LatticeKind lattice) implements ServerKind {
         return lattice.command(node, layout, rejoining);
     }
 
-    /// Nodes of a distribution have their own processes.
+    /// Returns the command for the shared process, or an empty list for nodes of a distribution,
+    /// which run separately.
     @Override
     public List<String> commandForAll(Layout layout) {
         List<String> first = command(layout.nodes().getFirst(), layout, false);
@@ -45,7 +47,7 @@ public record CombinedNodes(LatticeKind lattice) implements ServerKind {
         command.replaceAll(option -> option.startsWith(HEAP) ? HEAP + "1g" : option);
         int classPath = command.indexOf("-cp") + 1;
         Path harness = Tools.root().resolve("lattice-it/target/classes");
-        // Behind the others: a class cache is good for what begins like its class path.
+        // Append it: a class cache is valid only for a class path that starts with the cached one.
         command.set(classPath, command.get(classPath) + File.pathSeparator + harness);
         command.add(CombinedNodes.class.getName());
         layout.nodes().forEach(node -> command.add(node.config().toString()));

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Runs short-lived programs to their end.
+/// Runs short-lived external programs and captures their output.
 public final class Command {
     private Command() {}
 
-    /// What a program left behind.
+    /// The exit code and output of a finished program.
     public record Result(List<String> command, int exit, String out, String err) {
-        /// The result itself if the exit code is 0.
+        /// Returns this result if the exit code is 0.
         ///
         /// @throws IllegalStateException otherwise, with the command and what it printed
         public Result orThrow() {

@@ -8,9 +8,9 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
 
-/// Makes syncs of single nodes fail or hang, in real server processes: a small C library that is loaded before the C
-/// library stands between them and `fsync`, `fdatasync` and `sync_file_range`. It needs gcc, and servers that call
-/// the C library (a Go program such as etcd doesn't). Thread-safe.
+/// Injects failing or hanging disk syncs into individual server processes. A small preloaded C
+/// library intercepts `fsync`, `fdatasync` and `sync_file_range`. This requires gcc and a server
+/// that calls libc, which Go programs such as etcd do not. Thread-safe.
 public final class DiskFaults {
     private static final String NAME = "disk_fault";
 
@@ -24,7 +24,7 @@ public final class DiskFaults {
         this.javaOptions = javaOptions;
     }
 
-    /// What a sync does.
+    /// The behavior of a disk sync while a fault is active.
     public enum Mode {
         /// Reports an I/O error, every time.
         FAIL("fail"),
@@ -47,12 +47,13 @@ public final class DiskFaults {
         return new DiskFaults(Preloaded.compile(NAME, folder), "");
     }
 
-    /// The same for nodes that take a disk for lost sooner than after a minute, which is long for a test.
+    /// Returns a copy whose nodes declare a hung disk lost after `limit`, instead of the default of
+    /// one minute.
     public DiskFaults hungAfter(Duration limit) {
         return new DiskFaults(library, "-Dlattice.disk-hung-ms=" + limit.toMillis());
     }
 
-    /// What the node's process must have in its environment.
+    /// Returns the environment variables that the node's process needs.
     Map<String, String> environment(NodeSpec node) {
         return Map.of(
                 "LD_PRELOAD",
@@ -77,7 +78,7 @@ public final class DiskFaults {
         }
     }
 
-    /// The node's disk works again.
+    /// Removes the node's disk fault.
     public void heal(NodeSpec node) {
         try {
             Files.deleteIfExists(control(node));

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// The real etcd: the oracle of the differential tests, and what the harness itself is tested with.
+/// Runs real etcd servers, as the oracle of the differential tests and to test the harness itself.
 ///
 /// @param fsync whether it syncs its log; the oracle needs no durability and is faster without
-/// @param quotaBytes what it may store; 0: its default
+/// @param quotaBytes the backend quota, or 0 for etcd's default
 public record EtcdKind(boolean fsync, long quotaBytes) implements ServerKind {
-    /// An etcd with its default quota.
+    /// Uses etcd's default quota.
     public EtcdKind(boolean fsync) {
         this(fsync, 0);
     }
 
-    /// The same with another quota.
+    /// Returns a copy with the given quota.
     public EtcdKind withQuota(long bytes) {
         return new EtcdKind(fsync, bytes);
     }
@@ -70,7 +70,7 @@ public record EtcdKind(boolean fsync, long quotaBytes) implements ServerKind {
         return Map.of();
     }
 
-    /// Where the node's peers reach it.
+    /// Returns the node's peer URL.
     public static String peerUrl(NodeSpec node, Layout layout) {
         return "%s://%s:%d".formatted(layout.scheme(), node.host(), node.raftPort());
     }

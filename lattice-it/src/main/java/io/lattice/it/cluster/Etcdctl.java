@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The pinned etcdctl, pointed at some endpoints.
+/// Runs the pinned version of etcdctl against the given endpoints.
 ///
 /// @param endpoints separated by commas
-/// @param tls null: plain text
+/// @param tls the certificates, or null for plaintext
 public record Etcdctl(String endpoints, @Nullable TestCertificates tls) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    /// Pointed at one node of a cluster.
+    /// Returns an etcdctl for one node of a cluster.
     public static Etcdctl of(TestCluster cluster, int index) {
         return new Etcdctl(cluster.clientUrl(index), cluster.tls());
     }
@@ -54,7 +54,7 @@ public record Etcdctl(String endpoints, @Nullable TestCertificates tls) {
                         List.of(
                                 Tools.pinned("etcdctl").toString(),
                                 "--endpoints=" + endpoints,
-                                // A password is checked within this, too.
+                                // This timeout also covers password authentication.
                                 "--dial-timeout=10s",
                                 "--command-timeout=30s"));
         if (tls != null) {

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// A Lattice node whose process may have few files open, connections among them.
+/// Runs Lattice nodes with a low limit on open file descriptors, including sockets.
 ///
-/// @param limit soft and hard (`ulimit -n`)
+/// @param limit the soft and hard limit (`ulimit -n`)
 public record FewFiles(LatticeKind lattice, int limit) implements ServerKind {
     @Override
     public void prepare(NodeSpec node, Layout layout) {

@@ -9,19 +9,22 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A Lattice node: from the distribution, or from this JVM's class path.
+/// Configures and runs Lattice nodes for tests, from the distribution or from this JVM's class
+/// path.
 ///
-/// @param extra lines of TOML that follow the generated configuration, so whole sections
-/// @param diskFaults null: the disks work
-/// @param wallClock null: the machine's
-/// @param placed whether a control plane's manifest places the nodes, so that their files don't
+/// @param extra whole TOML sections to append to the generated configuration
+/// @param diskFaults the disk fault injector, or null for none
+/// @param wallClock the adjustable wall clock, or null for the machine's
+/// @param placed whether group membership comes from a control plane's manifest instead of the
+///     configuration files
 public record LatticeKind(
         String extra,
         @Nullable DiskFaults diskFaults,
         @Nullable WallClock wallClock,
         boolean placed)
         implements ServerKind {
-    /// The least. Clients wait 2 s for their first answer, which several usual ones would take beside other tests.
+    /// The minimum cost. Clients wait 2 s for their first response, which several hashes at the
+    /// usual cost would use up while other tests run.
     static final int BCRYPT_COST = 4;
 
     public LatticeKind {
@@ -30,32 +33,33 @@ public record LatticeKind(
         }
     }
 
-    /// Lattice with nothing but the keys that every node needs.
+    /// Uses only the required configuration keys.
     public LatticeKind() {
         this("");
     }
 
-    /// Lattice on disks that work.
+    /// Uses extra configuration and no disk faults.
     public LatticeKind(String extra) {
         this(extra, null, null, false);
     }
 
-    /// Lattice on disks that may misbehave.
+    /// Uses extra configuration and optional disk faults.
     public LatticeKind(String extra, @Nullable DiskFaults diskFaults) {
         this(extra, diskFaults, null, false);
     }
 
-    /// Lattice with nodes that may be shown other wall clocks.
+    /// Uses nodes whose wall clocks can be shifted.
     public LatticeKind(WallClock wallClock) {
         this("", null, wallClock, false);
     }
 
-    /// Lattice that a control plane's manifest places.
+    /// Returns a kind whose group membership comes from a control plane's manifest.
     public static LatticeKind placed(String extra) {
         return placed(extra, null);
     }
 
-    /// The same on disks that may misbehave.
+    /// Returns a kind with optional disk faults whose group membership comes from a control plane's
+    /// manifest.
     public static LatticeKind placed(String extra, @Nullable DiskFaults diskFaults) {
         return new LatticeKind(extra, diskFaults, null, true);
     }
@@ -70,7 +74,7 @@ public record LatticeKind(
         }
     }
 
-    /// The text of the node's configuration file.
+    /// Returns the text of the node's configuration file.
     public String configuration(NodeSpec node, Layout layout) {
         String peers =
                 placed
@@ -155,7 +159,7 @@ public record LatticeKind(
         return command;
     }
 
-    /// What follows the name of the program.
+    /// Returns the node's command-line arguments.
     static List<String> arguments(NodeSpec node) {
         return List.of("start", "--config", node.config().toString());
     }

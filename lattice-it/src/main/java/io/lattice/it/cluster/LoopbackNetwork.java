@@ -2,9 +2,9 @@ package io.lattice.it.cluster;
 
 import java.util.List;
 
-/// All nodes on one address of this machine.
+/// A test network in which all nodes share one local address. It cannot simulate partitions.
 public record LoopbackNetwork(String host) implements TestNetwork {
-    /// All nodes on 127.0.0.1.
+    /// Places all nodes on 127.0.0.1.
     public LoopbackNetwork() {
         this("127.0.0.1");
     }

@@ -5,12 +5,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// One network namespace for each node, all on one bridge of this machine; the clients are outside.
+/// A test network that can simulate partitions. Each node has its own Linux network namespace on a
+/// shared bridge, and the clients run outside the namespaces.
 ///
-/// A cut is a host route into a pair of virtual interfaces with address resolution off: packets that go
-/// in there vanish, as on a dead line, and neither end sees an error. It needs no packet filter. Needs
-/// root and the `ip` program. The names and the subnet carry a number, so that several networks can
-/// stand side by side.
+/// A partition is a host route into a veth pair with ARP disabled. Packets on that route are
+/// silently dropped, so neither end sees an error and no packet filter is needed. This requires
+/// root and the `ip` program. The names and the subnet include a number, so that several networks
+/// can coexist.
 public final class NamespaceNetwork implements TestNetwork {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final int OUTSIDE = 254;

@@ -22,13 +22,14 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One connection to one node through our own stubs, without any retry. Thread safe.
+/// A test client with one gRPC connection to one node. It uses Lattice's own stubs and never
+/// retries. Thread-safe.
 public final class NodeClient implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
     private static final long LONG_SECONDS = 20;
 
-    /// For what is asked again and again.
+    /// The timeout for requests that are polled repeatedly.
     private static final long PROBE_SECONDS = 2;
 
     /// etcd's `--max-txn-ops` by default.
@@ -49,7 +50,7 @@ public final class NodeClient implements AutoCloseable {
         NettyChannelBuilder builder =
                 NettyChannelBuilder.forAddress(host, port)
                         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                        // Else gRPC measures the bandwidth, with a ping for each answer.
+                        // Otherwise gRPC estimates the bandwidth with a ping for each response.
                         .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                         .disableRetry();
         if (tls == null) {
@@ -61,39 +62,40 @@ public final class NodeClient implements AutoCloseable {
         return new NodeClient(channel, channel);
     }
 
-    /// The same connection, with this class' calls naming a tenant. Either end closes it.
+    /// Returns a client on the same connection whose calls carry the tenant header. Closing either
+    /// client closes the connection.
     public NodeClient naming(String tenant) {
         return new NodeClient(channel, TenantChannels.naming(channel, tenant));
     }
 
-    /// The bare channel, for stubs that this class has no accessor for.
+    /// Returns the underlying channel, for stubs that this class has no accessor for.
     public ManagedChannel channel() {
         return channel;
     }
 
-    /// KV calls that give up after `seconds`.
+    /// Returns a KV stub with a deadline of `seconds`.
     public KVGrpc.KVBlockingStub kv(long seconds) {
         return KVGrpc.newBlockingStub(calls)
                 .withMaxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .withDeadlineAfter(seconds, TimeUnit.SECONDS);
     }
 
-    /// Maintenance calls that give up after `seconds`.
+    /// Returns a Maintenance stub with a deadline of `seconds`.
     public MaintenanceGrpc.MaintenanceBlockingStub maintenance(long seconds) {
         return MaintenanceGrpc.newBlockingStub(calls).withDeadlineAfter(seconds, TimeUnit.SECONDS);
     }
 
-    /// Cluster calls that give up after `seconds`.
+    /// Returns a Cluster stub with a deadline of `seconds`.
     public ClusterGrpc.ClusterBlockingStub cluster(long seconds) {
         return ClusterGrpc.newBlockingStub(calls).withDeadlineAfter(seconds, TimeUnit.SECONDS);
     }
 
-    /// The node's own view of the cluster.
+    /// Returns the node's status.
     public StatusResponse status() {
         return statusWithin(LONG_SECONDS);
     }
 
-    /// The same of a node that may be silent: gives up soon.
+    /// Returns the node's status with a short timeout, for a node that may not respond.
     public StatusResponse statusProbe() {
         return statusWithin(PROBE_SECONDS);
     }
@@ -105,12 +107,13 @@ public final class NodeClient implements AutoCloseable {
         return maintenance(seconds).status(StatusRequest.getDefaultInstance());
     }
 
-    /// The newest revision, by a linearizable read.
+    /// Returns the latest revision, using a linearizable read.
     public long revision() {
         return linearizable(LONG_SECONDS).getHeader().getRevision();
     }
 
-    /// A linearizable read of a key that need not exist: succeeds only with a quorum, and gives up soon without one.
+    /// Performs a linearizable read of a key that need not exist. It times out quickly without a
+    /// quorum.
     public RangeResponse linearizableProbe() {
         return linearizable(PROBE_SECONDS);
     }
@@ -121,13 +124,14 @@ public final class NodeClient implements AutoCloseable {
                 .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health")).build());
     }
 
-    /// The hash of the node's content at `revision`; 0: its current one.
+    /// Returns the hash of the node's data at `revision`, or at the current revision for 0.
     public HashKVResponse hashKv(long revision) {
         channel.resetConnectBackoff();
         return maintenance(30).hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
     }
 
-    /// Grants a lease and puts keys with it: the prefix and six digits, from 0 on.
+    /// Grants a lease and attaches keys to it. Each key is the prefix followed by a six-digit
+    /// index, starting at 0.
     public void grantWithKeys(long lease, long ttlSeconds, String prefix, int keys) {
         var _ =
                 LeaseGrpc.newBlockingStub(calls)

@@ -3,7 +3,7 @@ package io.lattice.it.cluster;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Where one node lives.
+/// The name, address, ports and directory of one test node.
 ///
 /// @param name the node's id: n1, n2, …
 /// @param host the address of all its ports
@@ -11,12 +11,12 @@ import java.util.List;
 public record NodeSpec(
         String name, String host, int clientPort, int raftPort, int metricsPort, Path directory) {
 
-    /// The node's client URL.
+    /// Returns the node's client URL.
     public String clientUrl(boolean tls) {
         return "%s://%s:%d".formatted(tls ? "https" : "http", host, clientPort);
     }
 
-    /// What is removed when a node loses its disk.
+    /// Returns the directories to delete to simulate the loss of the node's disk.
     public List<Path> stores() {
         return List.of(directory.resolve("data"), directory.resolve("wal"));
     }

@@ -11,22 +11,23 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/// Hands out loopback ports from 24000 to 29999: below the kernel's ephemeral range, so that no outgoing
-/// connection takes one between the look and the bind, and clear of the ports that people use by hand.
-/// Each process that asks has a range of its own as long as it lives. Thread safe.
+/// Allocates loopback ports from 24000 to 29999 for tests. These lie below the kernel's ephemeral
+/// range, so no outgoing connection takes a port between the check and the bind. They also avoid
+/// commonly used ports. Each process reserves its own subrange for its lifetime. Thread-safe.
 public final class Ports {
     private static final int FIRST = 24_000;
     private static final int RANGES = 12;
     private static final int RANGE = 500;
 
-    /// Of this process' range, whose number is the position; null before the first port.
+    /// The lock on this process's range; its position is the range's number. Null before the first
+    /// allocation.
     private static @Nullable FileLock range;
 
     private static int next;
 
     private Ports() {}
 
-    /// A port that nothing listens on, and that this process has not handed out among its last 500.
+    /// Returns a free port that is not among the last 500 that this process tried.
     ///
     /// @throws IllegalStateException if none is free
     public static synchronized int free() {

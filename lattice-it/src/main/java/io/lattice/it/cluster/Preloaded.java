@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 
-/// Compiles the C libraries that are loaded into servers before the C library.
+/// Compiles the C libraries that tests load into servers with `LD_PRELOAD`.
 final class Preloaded {
     private static final Duration COMPILE_LIMIT = Duration.ofSeconds(60);
 

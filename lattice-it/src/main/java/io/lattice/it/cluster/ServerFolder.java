@@ -6,15 +6,16 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Where the servers of tests have their stores and logs: `lattice-it/target/it`, in memory if there is room. A disk that others keep
-/// busy holds up every write of a quorum, for longer than clients wait.
+/// Provides the directory for test servers' data and logs: `lattice-it/target/it`, linked to a RAM
+/// disk if there is enough space. A busy shared disk can delay quorum writes beyond the clients'
+/// timeouts.
 public final class ServerFolder {
     private static final Path MEMORY = Path.of("/dev/shm");
     private static final long ROOM = 6L << 30;
 
     private ServerFolder() {}
 
-    /// The folder of one test class, which may not exist yet.
+    /// Returns the directory for one test class. It may not exist yet.
     public static Path of(String testClass) {
         Path folder = Tools.root().resolve("lattice-it/target/it");
         try {
@@ -29,7 +30,8 @@ public final class ServerFolder {
         }
     }
 
-    /// The name is the same each time, so that no run leaves more than the last one's logs.
+    /// Links the directory to the RAM disk. The target's name is fixed, so only the last run's logs
+    /// remain.
     private static void linkToMemory(Path folder) throws IOException {
         Path memory = MEMORY.resolve("lattice-it").resolve(Path.of("/").relativize(folder));
         Files.createDirectories(memory);

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What differs between the servers that a [TestCluster] can run.
+/// Defines how a [TestCluster] configures and starts one kind of server, such as etcd or Lattice.
 public sealed interface ServerKind
         permits EtcdKind, LatticeKind, FewFiles, SmallHeap, CombinedNodes, ClassCache.Trainees {
 
@@ -24,16 +24,17 @@ public sealed interface ServerKind
     /// Writes what the node needs before its first start. Called again for a node that was wiped.
     void prepare(NodeSpec node, Layout layout);
 
-    /// The command line that runs the node in the foreground.
+    /// Returns the command line that runs the node in the foreground.
     ///
     /// @param rejoining whether the node starts after its stores were removed
     List<String> command(NodeSpec node, Layout layout, boolean rejoining);
 
-    /// The command line that runs all nodes in one process; empty: each has its own.
+    /// Returns the command line that runs all nodes in one process, or an empty list if each node
+    /// has its own.
     default List<String> commandForAll(Layout layout) {
         return List.of();
     }
 
-    /// Added to the environment of the node's process.
+    /// Returns the variables to add to the environment of the node's process.
     Map<String, String> environment(NodeSpec node);
 }

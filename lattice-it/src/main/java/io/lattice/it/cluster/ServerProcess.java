@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// One process that runs beside the tests, mostly a server, whose output goes to a log file. It never outlives this JVM, save for a SIGKILL of
-/// the JVM itself. Not thread safe, but any thread may call [#kill()].
+/// A background process of a test, usually a server, whose output goes to a log file. It is killed
+/// when this JVM exits, unless the JVM itself receives SIGKILL. Not thread-safe, but any thread may
+/// call [#kill()].
 public final class ServerProcess implements AutoCloseable {
     private static final Set<ServerProcess> ALIVE = ConcurrentHashMap.newKeySet();
 
@@ -44,7 +45,8 @@ public final class ServerProcess implements AutoCloseable {
                 ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
     }
 
-    /// Starts `command`, which is told what to do by [#type]; standard output and error are appended to `log`.
+    /// Starts `command`, which receives input through [#type]. Standard output and error are
+    /// appended to `log`.
     public static ServerProcess startInteractive(String name, List<String> command, Path log) {
         return start(name, command, Map.of(), log, ProcessBuilder.Redirect.PIPE);
     }
@@ -75,7 +77,7 @@ public final class ServerProcess implements AutoCloseable {
         return name;
     }
 
-    /// Gives the process a line on its standard input.
+    /// Writes a line to the process's standard input.
     public void type(String line) {
         try {
             process.outputWriter(StandardCharsets.UTF_8).append(line).append('\n').flush();
@@ -92,7 +94,7 @@ public final class ServerProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /// Where the process' output is.
+    /// Returns the path of the log file.
     public Path log() {
         return log;
     }
@@ -145,7 +147,7 @@ public final class ServerProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /// The whole log.
+    /// Returns the whole log.
     public String logText() {
         try {
             return Files.exists(log)
@@ -156,7 +158,7 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /// The last `lines` lines of the log under a heading.
+    /// Returns the last `lines` lines of the log under a heading.
     public String logTail(int lines) {
         List<String> all = logText().lines().toList();
         return "---- %s (pid %d, %s), end of %s%n%s"

@@ -5,20 +5,20 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 
-/// Connections that name a tenant.
+/// Wraps gRPC channels so that every call carries the header that selects a Lattice tenant.
 public final class TenantChannels {
-    /// Names the tenant of a call.
+    /// The header that selects the tenant of a call.
     public static final Metadata.Key<String> TENANT =
             Metadata.Key.of("lattice-tenant", Metadata.ASCII_STRING_MARSHALLER);
 
     private TenantChannels() {}
 
-    /// The connection to a node, each of its calls naming the tenant.
+    /// Returns a channel to the node that adds the tenant header to every call.
     public static Channel of(TestCluster cluster, int node, String tenant) {
         return naming(cluster.client(node).channel(), tenant);
     }
 
-    /// A connection, each of its calls naming the tenant.
+    /// Wraps a channel so that it adds the tenant header to every call.
     public static Channel naming(Channel channel, String tenant) {
         Metadata metadata = new Metadata();
         metadata.put(TENANT, tenant);

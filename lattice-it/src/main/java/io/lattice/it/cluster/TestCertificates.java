@@ -14,7 +14,7 @@ import javax.net.ssl.SSLException;
 /// A certificate authority with one server and one client certificate, in a folder of its own: ca.crt,
 /// server.crt, server.key, client.crt, client.key.
 public record TestCertificates(Path folder) {
-    /// How many tenants of one manifest the client certificate can be let use.
+    /// The number of tenants in one manifest that the client certificate has identities for.
     public static final int TENANTS = 8;
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -108,19 +108,20 @@ public record TestCertificates(Path folder) {
         }
     }
 
-    /// A name that the client certificate has besides `client`: in a manifest a name stands for one tenant only.
+    /// Returns one of the client certificate's names other than `client`. It needs several, because
+    /// a manifest maps each name to only one tenant.
     ///
     /// @param number 1 to [#TENANTS]
     public static String clientIdentity(int number) {
         return "client-" + number;
     }
 
-    /// For clients of the nodes.
+    /// Returns a TLS context with the default client certificate.
     public SslContext clientContext() {
         return clientContext("client");
     }
 
-    /// For clients with a certificate of [#issueClient].
+    /// Returns a TLS context with a certificate created by [#issueClient].
     public SslContext clientContext(String name) {
         try {
             return GrpcSslContexts.forClient()

@@ -16,10 +16,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One or more real server processes that form a cluster, and the faults that can be done to them. Owned
-/// by the thread that made it.
+/// Runs a test cluster of one or more real server processes and injects faults into them. Only the
+/// creating thread may use it.
 ///
-/// [#close()] ends every process and closes every client; the directory stays, so that logs can be read.
+/// [#close()] stops every process and closes every client. The directory is kept so that the logs
+/// can be read.
 public final class TestCluster implements AutoCloseable {
     private static final Duration READY_LIMIT = Duration.ofSeconds(60);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(40);
@@ -44,7 +45,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /// What a cluster is made of.
+    /// The specification of a test cluster.
     ///
     /// @param nodes 1 or 3
     /// @param directory holds one folder for each node; created if absent
@@ -58,12 +59,12 @@ public final class TestCluster implements AutoCloseable {
             int basePort,
             TestNetwork network) {
 
-        /// A plain-text cluster on free loopback ports.
+        /// Returns a plan for a plaintext cluster on free loopback ports.
         public static Plan plain(ServerKind kind, int nodes, Path directory) {
             return new Plan(kind, nodes, directory, false, 0, new LoopbackNetwork());
         }
 
-        /// A cluster with mutual TLS on free loopback ports.
+        /// Returns a plan for a cluster with mutual TLS on free loopback ports.
         public static Plan secure(ServerKind kind, int nodes, Path directory) {
             return new Plan(kind, nodes, directory, true, 0, new LoopbackNetwork());
         }
@@ -97,7 +98,7 @@ public final class TestCluster implements AutoCloseable {
                 plan.kind(), new ServerKind.Layout("it", nodes, tls), plan.network());
     }
 
-    /// Starts all nodes and waits until each of them answers a linearizable read.
+    /// Starts all nodes and waits until each serves a linearizable read.
     public static TestCluster start(Plan plan) {
         TestCluster cluster = prepare(plan);
         try {
@@ -109,7 +110,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /// Starts all nodes and waits until each of them answers a linearizable read.
+    /// Starts all nodes and waits until each serves a linearizable read.
     public void startAll() {
         List<String> command = kind.commandForAll(layout);
         if (command.isEmpty()) {
@@ -135,12 +136,12 @@ public final class TestCluster implements AutoCloseable {
         return network;
     }
 
-    /// Null if the ports speak plain text.
+    /// Returns the certificates, or null for a plaintext cluster.
     public @Nullable TestCertificates tls() {
         return layout.tls();
     }
 
-    /// A connection to that node alone.
+    /// Returns the client for one node.
     public NodeClient client(int index) {
         return clients.get(index);
     }
@@ -149,7 +150,7 @@ public final class TestCluster implements AutoCloseable {
         return node(index).clientUrl(layout.tls() != null);
     }
 
-    /// All client URLs, separated by commas, as etcdctl takes them.
+    /// Returns all client URLs, separated by commas as etcdctl expects.
     public String endpoints() {
         return IntStream.range(0, size())
                 .mapToObj(this::clientUrl)
@@ -171,7 +172,7 @@ public final class TestCluster implements AutoCloseable {
         wiped[index] = false;
     }
 
-    /// The node's process.
+    /// Returns the node's process.
     ///
     /// @throws IllegalStateException if the node was never started
     public ServerProcess process(int index) {
@@ -189,7 +190,7 @@ public final class TestCluster implements AutoCloseable {
 
     /// Kills the leader and waits for another one.
     ///
-    /// @return which it was
+    /// @return the index of the killed node
     public int killLeader() {
         int leader = awaitLeader();
         kill(leader);
@@ -227,17 +228,17 @@ public final class TestCluster implements AutoCloseable {
         process(index).terminate(STOP_LIMIT);
     }
 
-    /// From now on syncs of the node's Raft log misbehave.
+    /// Injects a fault into subsequent syncs of the node's Raft log.
     ///
     /// @throws IllegalStateException if the servers were started without disk faults
     public void breakLogDisk(int index, DiskFaults.Mode mode) {
-        // Besides the log there are notes, which a node can do without: one lost write has to be
-        // the log's.
+        // The directory also holds files that a node can do without, so a one-time failure must hit
+        // the log itself.
         String files = mode == DiskFaults.Mode.FAIL_ONCE ? "/*/log_*" : "/*";
         diskFaults().inject(node(index), mode, node(index).directory().resolve("wal") + files);
     }
 
-    /// The node's disks work again.
+    /// Removes the node's disk fault.
     public void healDisks(int index) {
         diskFaults().heal(node(index));
     }
@@ -273,14 +274,15 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /// Waits until every node answers a linearizable read.
+    /// Waits until every node serves a linearizable read.
     public void awaitReady() {
         for (int i = 0; i < size(); i++) {
             awaitReady(i);
         }
     }
 
-    /// Waits until that node answers a linearizable read; fails at once when its process has ended.
+    /// Waits until the node serves a linearizable read. Fails immediately if its process has
+    /// exited.
     public void awaitReady(int index) {
         awaitReady(index, READY_LIMIT);
     }
@@ -299,7 +301,7 @@ public final class TestCluster implements AutoCloseable {
                 this::logTails);
     }
 
-    /// The index of the leader, by the statuses that the nodes give.
+    /// Waits until a node reports itself as leader, and returns its index.
     public int awaitLeader() {
         int[] found = {-1};
         Await.until(
@@ -313,8 +315,8 @@ public final class TestCluster implements AutoCloseable {
         return found[0];
     }
 
-    /// The node that calls itself leader in the highest term, or -1. Nodes that don't answer within two
-    /// seconds are left out.
+    /// Returns the index of the node that claims leadership in the highest term, or -1. Ignores
+    /// nodes that do not respond within two seconds.
     public int leaderOrMinus1() {
         int leader = -1;
         long term = -1;
@@ -343,7 +345,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /// The ends of all nodes' logs.
+    /// Returns the last lines of every node's log.
     public String logTails() {
         return processes.stream()
                 .filter(Objects::nonNull)
@@ -362,7 +364,8 @@ public final class TestCluster implements AutoCloseable {
         network.close();
     }
 
-    /// A node's process ended while it should have become ready: waiting longer is of no use.
+    /// Thrown when a node's process exits before becoming ready, which makes further waiting
+    /// pointless.
     public static final class NodeEndedError extends Error {
         private static final long serialVersionUID = 1;
 

@@ -2,17 +2,17 @@ package io.lattice.it.cluster;
 
 import java.util.List;
 
-/// How the nodes of a [TestCluster] reach each other.
+/// The network that connects the nodes of a [TestCluster], with operations to partition it.
 public sealed interface TestNetwork extends AutoCloseable
         permits LoopbackNetwork, NamespaceNetwork {
 
-    /// The address of the node with this index, counted from 0.
+    /// Returns the address of the node with this zero-based index.
     String address(int index);
 
-    /// For processes on the clients' side that the nodes have to reach.
+    /// Returns the network for client-side processes that the nodes must be able to reach.
     LoopbackNetwork outside();
 
-    /// What the command line of that node's process is prefixed with.
+    /// Returns the prefix for the command line of the node's process.
     List<String> prefix(int index);
 
     /// Drops, without a trace, all packets between that node and every other node, both ways; the clients
@@ -21,10 +21,10 @@ public sealed interface TestNetwork extends AutoCloseable
     /// @throws UnsupportedOperationException on loopback
     void cutFromPeers(int index);
 
-    /// As [#cutFromPeers(int)], and the clients no longer reach the node either.
+    /// Isolates the node as [#cutFromPeers(int)] does, and from the clients as well.
     void cutFromAll(int index);
 
-    /// Undoes every cut.
+    /// Removes all partitions.
     void heal();
 
     @Override

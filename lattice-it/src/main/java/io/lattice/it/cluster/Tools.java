@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds the programs that tests run: the pinned etcd tools, Lattice itself, the JVM.
 public final class Tools {
-    /// Building all tools, with what Go has to download.
+    /// The timeout for building all tools, including Go's downloads.
     private static final Duration BUILD_LIMIT = Duration.ofMinutes(10);
 
     private Tools() {}
 
-    /// The root of the checkout: the nearest folder upwards that holds `scripts/mvn`, or the system
-    /// property `lattice.root`.
+    /// Returns the root of the checkout: the system property `lattice.root` if set, otherwise the
+    /// nearest enclosing directory that contains `scripts/mvn`.
     public static Path root() {
         String given = System.getProperty("lattice.root");
         if (given != null) {
@@ -35,9 +35,9 @@ public final class Tools {
                         + "): set -Dlattice.root");
     }
 
-    /// The pinned tool `name` (`etcd`, `etcdctl`): from the folder in the system property
-    /// `lattice.tools` or the environment variable LATTICE_TOOLS, else from `.tools` of the checkout, where it is
-    /// built if it isn't there.
+    /// Returns the path of the pinned tool `name` (`etcd`, `etcdctl`). Searches the directories in
+    /// the system property `lattice.tools` and the environment variable LATTICE_TOOLS, then the
+    /// checkout's `.tools`, where a missing tool is built.
     public static Path pinned(String name) {
         List<Path> folders = new ArrayList<>();
         addFolder(folders, System.getProperty("lattice.tools"));
@@ -49,7 +49,7 @@ public final class Tools {
                 return tool;
             }
         }
-        // Waits for another build that is under way.
+        // The script waits for any build that is already running.
         var _ =
                 Command.run(
                                 BUILD_LIMIT,
@@ -64,8 +64,8 @@ public final class Tools {
         }
     }
 
-    /// What Lattice's command line starts with: `bin/lattice` of the distribution in the system property
-    /// `lattice.dist`, else a JVM like this one on this class path.
+    /// Returns the command that launches Lattice: `bin/lattice` of the distribution in the system
+    /// property `lattice.dist`, otherwise a JVM like this one on this class path.
     public static List<String> lattice() {
         String dist = System.getProperty("lattice.dist");
         if (dist != null) {

@@ -18,10 +18,12 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Map;
 
-/// Shows single nodes a wall clock that is ahead or behind, and jumps while they run: a small C library that is loaded before
-/// the C library adds to what that answers. The monotonic clock stays the machine's. It needs gcc. Thread-safe.
+/// Shifts the wall clock of individual test nodes, even while they run. A small preloaded C library
+/// adds an offset to the time that libc returns. The monotonic clock is unaffected. Requires gcc.
+/// Thread-safe.
 ///
-/// Not libfaketime, which takes a lock for each question for the time, of the monotonic clock too: a node takes minutes to start.
+/// libfaketime is not used because it takes a lock on every clock read, including monotonic ones,
+/// which makes a node take minutes to start.
 public final class WallClock {
     private static final String NAME = "wall_clock";
     private static final Duration SEEN_LIMIT = Duration.ofSeconds(60);
@@ -39,7 +41,7 @@ public final class WallClock {
         return new WallClock(Preloaded.compile(NAME, folder));
     }
 
-    /// What the node's process must have in its environment.
+    /// Returns the environment variables that the node's process needs.
     Map<String, String> environment(NodeSpec node) {
         if (!Files.exists(control(node))) {
             write(node, Duration.ZERO);
@@ -65,7 +67,7 @@ public final class WallClock {
                 });
     }
 
-    /// The time of day that the node's telemetry port answers with.
+    /// Returns the time in the `Date` header of a response from the node's telemetry port.
     private static Instant timeOf(NodeSpec node) throws IOException, InterruptedException {
         try (HttpClient client = HttpClient.newHttpClient()) {
             HttpResponse<Void> response =
@@ -84,7 +86,7 @@ public final class WallClock {
         }
     }
 
-    /// Into the file as it is, which the process has mapped.
+    /// Writes the offset in place, because the process has memory-mapped the file.
     private static void write(NodeSpec node, Duration ahead) {
         ByteBuffer seconds =
                 ByteBuffer.allocate(Long.BYTES)

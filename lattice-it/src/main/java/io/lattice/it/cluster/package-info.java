@@ -1,6 +1,6 @@
-/// Real server processes for tests: Lattice nodes and the etcd that they are compared with, on loopback
-/// or each in a network namespace of its own. Everything here is called by the thread of the test or of
-/// the failover driver; only [Await] blocks, always with a bound.
+/// Runs real server processes for tests: Lattice nodes and the etcd that they are compared with.
+/// Nodes run on loopback or in separate network namespaces. The test's or failover driver's thread
+/// calls everything here. Waits, such as those of [Await], always have a timeout.
 @NullMarked
 package io.lattice.it.cluster;
 

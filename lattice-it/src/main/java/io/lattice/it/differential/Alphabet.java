@@ -4,7 +4,8 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Random;
 
-/// The small set of keys and values that random requests use, so that they meet each other often.
+/// The small set of keys and values that random requests use, so that requests often touch the same
+/// keys.
 public final class Alphabet {
     private static final ByteString ZERO = bytes(0);
     private static final List<ByteString> KEYS =
@@ -59,7 +60,7 @@ public final class Alphabet {
         };
     }
 
-    /// The first key after all that start with `prefix`; "\0" if there is none.
+    /// Returns the first key after all keys that start with `prefix`, or "\0" if there is none.
     public static ByteString prefixEnd(ByteString prefix) {
         byte[] end = prefix.toByteArray();
         for (int i = end.length - 1; i >= 0; i--) {

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// The calls that are compared.
+/// The etcd RPCs that the differential tests compare between etcd and Lattice.
 public enum Call {
     RANGE("Range", KVGrpc.getRangeMethod()),
     RANGE_STREAM("RangeStream", KVGrpc.getRangeStreamMethod()),
@@ -44,12 +44,13 @@ public enum Call {
         this.method = method;
     }
 
-    /// The call's name in etcd's API.
+    /// Returns the RPC's name in etcd's API.
     public String title() {
         return title;
     }
 
-    /// Sends `request`, on a stream as the only one, and completes, never exceptionally, with all that came back.
+    /// Sends `request` as the call's only message. The future completes with all responses and the
+    /// status, and never exceptionally.
     public CompletableFuture<StoreReply> send(Channel channel, Message request) {
         Collector collector = new Collector();
         @SuppressWarnings("unchecked") // All our methods take and give protobuf messages.

@@ -4,7 +4,7 @@ import com.google.protobuf.Message;
 import io.lattice.it.cluster.TestCluster;
 import java.util.concurrent.CompletableFuture;
 
-/// The processes of a [TestCluster] as a store.
+/// Adapts a [TestCluster] to the [Store] interface of the differential tests.
 public record ClusterStore(String name, TestCluster cluster) implements Store {
     @Override
     public int members() {

@@ -4,7 +4,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Counts what was asked and how the oracle answered, so that a run can prove that it tested something.
+/// Counts the requests of a differential test by RPC and by the oracle's (etcd's) outcome, so that
+/// a run can show what it exercised.
 public final class Coverage {
     private final Map<String, Long> counts = new TreeMap<>();
     private long requests;
@@ -15,17 +16,17 @@ public final class Coverage {
         counts.merge(call.title() + ": " + outcome, 1L, Long::sum);
     }
 
-    /// Requests that both stores answered.
+    /// Returns the number of requests that both stores responded to.
     public long requests() {
         return requests;
     }
 
-    /// How often a call had an outcome: "OK" or the error's text.
+    /// Returns how often an RPC had an outcome, which is "OK" or the error's text.
     public long of(String title, String outcome) {
         return counts.getOrDefault(title + ": " + outcome, 0L);
     }
 
-    /// One line for each call and outcome.
+    /// Returns one line for each RPC and outcome.
     @Override
     public String toString() {
         return counts.entrySet().stream()

@@ -8,10 +8,11 @@ import java.util.Random;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Plays many sequences in lockstep and, at the first difference, shrinks what led to it.
+/// Runs a differential test: sends many request sequences to two stores in lockstep and, at the
+/// first difference, shrinks the requests to a minimal reproduction.
 ///
-/// Sequences come in epochs: both stores are levelled, then the epoch's sequences follow each other
-/// without a break. Each epoch has a seed of its own, so that it can be replayed alone.
+/// Sequences are grouped into epochs. An epoch resets both stores to the same empty state and then
+/// runs its sequences back to back. Each epoch has its own seed, so it can be replayed alone.
 public final class DifferentialRun {
     private static final int EPOCH = 25;
     private static final Duration SHRINK_LIMIT = Duration.ofSeconds(90);
@@ -21,26 +22,29 @@ public final class DifferentialRun {
     private Pair pair;
     private Lockstep lockstep;
 
-    /// @param pairs starts two equal, empty stores; called again if the stores of before no longer work.
-    ///     The supplier ends them.
+    /// Creates a run.
+    ///
+    /// @param pairs starts two equal, empty stores, and is called again if they stop working; the
+    ///     supplier is responsible for stopping them
     public DifferentialRun(Supplier<Pair> pairs) {
         this.pairs = pairs;
         this.pair = pairs.get();
         this.lockstep = new Lockstep(pair.oracle(), pair.subject(), coverage);
     }
 
-    /// The store that is right, and the one under test.
+    /// The reference store (oracle) and the store under test (subject).
     public record Pair(Store oracle, Store subject) {}
 
-    /// What to play.
+    /// The parameters of a differential run.
     ///
     /// @param seed of the first epoch; the n-th after it has seed + n
     public record Plan(String name, long seed, int sequences, SequenceSource source) {}
 
-    /// Plays the plan's sequences.
+    /// Runs the plan's sequences.
     ///
-    /// @return what was asked and how it was answered
-    /// @throws AssertionError at the first difference, with the smallest list of requests that shows it
+    /// @return the counts of requests and outcomes
+    /// @throws AssertionError at the first difference, with the smallest list of requests that
+    ///     shows it
     public Coverage run(Plan plan) {
         int epochs = (plan.sequences() + EPOCH - 1) / EPOCH;
         for (int epoch = 0; epoch < epochs; epoch++) {
@@ -54,7 +58,7 @@ public final class DifferentialRun {
         return coverage;
     }
 
-    /// The sequences of an epoch up to and with the one that failed.
+    /// The steps of an epoch up to and including the one that failed.
     private record Failure(List<Step> steps, int lastSequenceSize, Divergence divergence) {}
 
     private @Nullable Failure playEpoch(long seed, int sequences, SequenceSource source) {

@@ -2,7 +2,7 @@ package io.lattice.it.differential;
 
 import com.google.protobuf.Message;
 
-/// The first request of a sequence that two stores answered differently.
+/// The first request of a sequence to which two stores responded differently.
 ///
 /// @param index its place in the sequence
 /// @param request as it was sent, with plain revisions

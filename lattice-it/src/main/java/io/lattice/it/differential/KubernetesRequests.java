@@ -12,8 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/// The requests that a Kubernetes API server sends: get, list by pages at one revision, create, update,
-/// delete (each guarded by the key's revision, right or stale) and the compaction with its own key.
+/// Generates the requests that a Kubernetes API server sends: get, paginated list at one revision,
+/// create, update, delete, and compaction coordinated through a dedicated key. Writes are guarded
+/// by the key's revision, which may be current or stale.
 public final class KubernetesRequests implements SequenceSource {
     private static final int OBJECTS = 30;
     private static final int STEPS = 20;
@@ -131,7 +132,7 @@ public final class KubernetesRequests implements SequenceSource {
         ByteString prefix = ByteString.copyFromUtf8(prefix(random));
         ByteString end = Alphabet.prefixEnd(prefix);
         int limit = 1 + random.nextInt(8);
-        // The first page reads the present; the others pin the revision that it told.
+        // The first page reads the current revision, and the others are pinned to it.
         RangeRequest.Builder page =
                 RangeRequest.newBuilder().setKey(prefix).setRangeEnd(end).setLimit(limit);
         List<Step> steps = new ArrayList<>();

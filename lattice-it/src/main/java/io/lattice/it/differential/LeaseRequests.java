@@ -16,8 +16,9 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 import java.util.Random;
 
-/// Lease requests mixed with KV requests that use the leases, few of both, so that they meet. No lease ends by itself: all
-/// TTLs are long. TTLs of zero or less are left out: etcd raises them to its minimum, Lattice grants the tenant's default.
+/// Generates lease requests mixed with KV requests that use the leases. Few lease IDs and keys are
+/// used, so that requests interact. All TTLs are long, so no lease expires. TTLs of zero or less
+/// are omitted, because etcd raises them to its minimum while Lattice grants the tenant's default.
 public final class LeaseRequests implements SequenceSource {
     /// The ids in use.
     static final List<Long> IDS = List.of(1L, 2L, 3L, -1L, 0x7fff_ffff_ffff_ffffL);

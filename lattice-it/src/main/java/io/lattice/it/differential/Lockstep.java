@@ -20,9 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Plays sequences on two stores, one request at a time on both, and compares. The stores live on from
-/// one sequence to the next, with equal revisions, until they diverge; [#level()] makes them equal again
-/// without starting anything anew. Owned by one thread.
+/// Sends each request of a sequence to two stores, one request at a time, and compares the
+/// responses. The stores keep their state between sequences and have equal revisions until they
+/// diverge. [#level()] makes them equal again without a restart. Only one thread may use this
+/// class.
 final class Lockstep {
     private static final ByteString ANY_KEY = ByteString.copyFromUtf8("level");
     private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
@@ -112,9 +113,9 @@ final class Lockstep {
         return reply.single();
     }
 
-    /// Plays the whole sequence, or up to the first difference; then asks both for their hash.
+    /// Runs the sequence up to the first difference. If there is none, compares the stores' hashes.
     ///
-    /// @return null if both stores gave equal answers throughout
+    /// @return the first difference, or null if all responses matched
     /// @throws StoreBrokenException if the oracle itself failed
     @Nullable Divergence play(List<Step> steps) {
         for (int i = 0; i < steps.size(); i++) {
@@ -139,7 +140,8 @@ final class Lockstep {
                         SymbolicRevisions.resolve(step.request(), current, compacted), current);
         int member = step.member() % subject.members();
         if (subject.members() > 1 && isLocal(request)) {
-            // A local answer is only comparable once the member has applied what the oracle has.
+            // A locally served response is comparable only after the member has caught up with the
+            // oracle.
             StoreReply fence =
                     subject.send(
                                     member,
@@ -197,7 +199,7 @@ final class Lockstep {
     private static boolean isLocal(Message request) {
         return switch (request) {
             case HashKVRequest ignored -> true;
-            // The answer's header is taken before the renewal.
+            // The response's header is built before the renewal.
             case LeaseKeepAliveRequest ignored -> true;
             case LeaseLeasesRequest ignored -> true;
             case RangeRequest range -> range.getSerializable();
@@ -222,7 +224,7 @@ final class Lockstep {
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream());
     }
 
-    /// A store failed outside of what is compared.
+    /// Thrown when a store fails in a way that is not part of the comparison.
     static final class StoreBrokenException extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -15,14 +15,17 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/// Keeps from the real etcd what is known to break version 3.7.3, and what it answers by chance.
+/// Keeps the differential tests from sending requests that break etcd 3.7.3, the oracle, or that
+/// get a nondeterministic response from it.
 ///
-/// - A put with `ignore_value` or `ignore_lease` in a txn that also deletes from a key on (`range_end`
-///   "\0") panics while it is applied if the delete removed the put's key.
-/// - After a txn with such a delete and a put, a compaction exactly at its revision loses the key, and
-///   the next read kills the server; a hash at exactly its revision looks at the wrong generation of the key.
-/// - HashKV at exactly a revision that was compacted is answered from a store of ten hashes made while
-///   compacting, with the compact revision of before, as soon as the compaction's background work is done.
+/// - A put with `ignore_value` or `ignore_lease` panics during apply if an open-ended delete
+///   (`range_end` "\0") in the same txn removed its key.
+/// - After a txn with such a delete and a put, a compaction at exactly its revision loses the key,
+///   and the next read kills the server. A hash at exactly that revision uses the wrong generation
+///   of the key.
+/// - Once a compaction's background work is done, HashKV at exactly the compacted revision is
+///   served from a cache of ten hashes computed during compaction, and reports the previous compact
+///   revision.
 final class OracleLimits {
     private static final ByteString FROM_KEY = ByteString.copyFrom(new byte[] {0});
 

@@ -13,7 +13,8 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 import java.util.Random;
 
-/// KV requests with every option, valid or not, over a small alphabet of keys.
+/// Generates random KV requests, valid and invalid, that cover every option over a small set of
+/// keys.
 public final class RandomRequests implements SequenceSource {
     private static final int MAX_STEPS = 30;
     private static final int MAX_DEPTH = 3;

@@ -23,13 +23,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Judges whether two stores answered alike.
+/// Decides whether two stores responded equivalently to a request. The responses must be equal,
+/// except for:
 ///
-/// Everything has to be equal except what names the server (cluster id, member id and term count only as
-/// zero or not), the order of keys that a sort ranks equally (etcd's sort is not stable), which of those
-/// keys a limit cuts, where a stream is cut into chunks after the first (and within it if it is too large for
-/// Lattice to hold), up to five seconds of a lease's remaining time (a standstill of the machine doesn't count for
-/// Lattice's leases), and the order of a lease's keys and of leases.
+/// - the cluster ID, member ID and term, which are compared only as zero or nonzero;
+/// - the order of keys that tie in a sort (etcd's sort is not stable), and which of them a limit
+///   cuts off;
+/// - a stream's chunk boundaries after the first chunk, and the first boundary too if that chunk is
+///   too large for Lattice to buffer;
+/// - up to five seconds of a lease's remaining TTL, because Lattice's leases do not count time
+///   during which the machine stalls;
+/// - the order of leases and of a lease's keys.
 final class ReplyComparison {
     private static final int HELD_BYTES_MAX = 512 << 10;
 
@@ -202,7 +206,7 @@ final class ReplyComparison {
             case VERSION -> kv.getVersion();
             case CREATE -> kv.getCreateRevision();
             case MOD -> kv.getModRevision();
-            // With keys_only the value that was sorted by is not in the answer.
+            // With keys_only, the response omits the value that was sorted by.
             case VALUE -> request.getKeysOnly() ? ByteString.EMPTY : kv.getValue();
             case UNRECOGNIZED -> ByteString.EMPTY;
         };

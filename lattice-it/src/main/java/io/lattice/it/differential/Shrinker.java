@@ -7,21 +7,24 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Makes a list of requests that shows a difference as short and as plain as it can, by trial.
+/// Minimizes a list of requests on which two stores differ, by repeatedly replaying shorter and
+/// simpler variants.
 final class Shrinker {
     private final Function<List<Step>, @Nullable Divergence> trial;
     private final long deadline;
 
     private int trials;
 
-    /// @param trial plays a list on stores that were made equal before; null means no difference
-    /// @param limit after this time the best so far is taken
+    /// Creates a shrinker.
+    ///
+    /// @param trial replays a list on freshly reset stores, and returns null if they do not differ
+    /// @param limit the time after which the best result so far is returned
     Shrinker(Function<List<Step>, @Nullable Divergence> trial, Duration limit) {
         this.trial = trial;
         this.deadline = System.nanoTime() + limit.toNanos();
     }
 
-    /// A list that shows a difference, and the difference.
+    /// A list of requests that reproduces a difference, together with that difference.
     record Minimum(List<Step> steps, Divergence divergence, int trials) {}
 
     /// The smallest list found, or null if `steps` itself shows no difference when it is played again.

@@ -7,15 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// All messages that are one small step simpler than a given one.
+/// Generates all slightly simpler variants of a protobuf request, for shrinking a failed
+/// differential test.
 final class Simplifications {
     /// Larger numbers are symbolic revisions or edges of the type.
     private static final long MAX_PLAIN_NUMBER = 1_000;
 
     private Simplifications() {}
 
-    /// Each with one field cleared, one element taken out, one value or number made smaller, or one message inside
-    /// simplified; the coarsest first.
+    /// Returns the variants, coarsest first. Each has one field cleared, one element removed, one
+    /// value or number made smaller, or one nested message simplified.
     static List<Message> of(Message message) {
         List<Message> simpler = new ArrayList<>();
         List<Message> finer = new ArrayList<>();

@@ -5,10 +5,10 @@ import java.util.concurrent.CompletableFuture;
 
 /// A server or cluster under comparison.
 public interface Store {
-    /// What it is called in reports.
+    /// Returns the store's name in reports.
     String name();
 
-    /// How many members take requests.
+    /// Returns the number of members that accept requests.
     int members();
 
     /// Sends a request with plain revisions to one member; never completes exceptionally.

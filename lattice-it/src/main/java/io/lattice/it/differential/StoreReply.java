@@ -5,7 +5,7 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// All that a server answered to one request.
+/// A server's complete response to one request: its messages and its gRPC status.
 ///
 /// @param messages one for a unary call that succeeded, any number for a stream
 /// @param text the status message; empty if there is none
@@ -16,7 +16,7 @@ public record StoreReply(List<Message> messages, Status.Code code, String text) 
         messages = List.copyOf(messages);
     }
 
-    /// A reply that succeeded with one message.
+    /// Returns a successful reply with one message.
     public static StoreReply of(Message message) {
         return new StoreReply(List.of(message), Status.Code.OK, "");
     }
@@ -25,7 +25,7 @@ public record StoreReply(List<Message> messages, Status.Code code, String text) 
         return code == Status.Code.OK;
     }
 
-    /// The only message of a unary reply.
+    /// Returns the only message of a unary reply.
     public Message single() {
         if (messages.size() != 1) {
             throw new IllegalStateException("expected one message, got " + this);

@@ -7,11 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// Revisions relative to the store's state, so that a request means the same when it is replayed or when
-/// the requests before it are taken away.
+/// Encodes revisions relative to a store's state, so that a test request keeps its meaning when it
+/// is replayed or when earlier requests are removed.
 ///
-/// They travel as ordinary 64-bit fields: a number near 2^40 is relative to the current revision, one
-/// near 2^41 to the compacted one. No store under test gets that far.
+/// They are stored in ordinary 64-bit fields. A number near 2^40 is relative to the current
+/// revision, and one near 2^41 to the compacted revision. No store under test reaches such
+/// revisions.
 final class SymbolicRevisions {
     private static final long CURRENT = 1L << 40;
     private static final long COMPACTED = 1L << 41;

@@ -1,7 +1,8 @@
-/// Differential testing: the same requests go to the real etcd and to Lattice, and every field of every
-/// answer has to be equal. Reading order: [RandomRequests] and [KubernetesRequests] make sequences,
-/// [Lockstep] plays them on both stores, [ReplyComparison] judges, [Shrinker] finds the smallest list of
-/// requests that still shows a difference, [DifferentialRun] ties them together. One thread runs it all.
+/// Differential testing: the same requests go to real etcd and to Lattice, and the responses must
+/// match field by field. [RandomRequests] and [KubernetesRequests] generate sequences, [Lockstep]
+/// runs them on both stores, and [ReplyComparison] compares the responses. [Shrinker] finds the
+/// smallest list of requests that still shows a difference, and [DifferentialRun] coordinates these
+/// classes. Everything runs on one thread.
 @NullMarked
 package io.lattice.it.differential;
 

@@ -4,7 +4,8 @@ import io.lattice.it.cluster.TestCluster;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What one tenant's clients were told in all rounds, held against what the nodes have of that tenant. Owned by one thread.
+/// Checks the responses that one tenant's clients received in all rounds of a failover test against
+/// that tenant's data on the nodes. Only one thread may use this class.
 final class Books {
     private final ClusterTenant tenant;
     private final Replicas replicas;
@@ -26,9 +27,9 @@ final class Books {
         return ledger.acknowledged();
     }
 
-    /// Judges a round that is over. All nodes have to be up.
+    /// Checks a finished round. All nodes must be up.
     ///
-    /// @return the promises that were broken
+    /// @return the consistency violations found
     List<Violation> judge(History history) {
         List<Violation> found = new ArrayList<>();
         List<Write> writes = history.writes();

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// A tenant of a cluster.
+/// A tenant in a failover test, with the endpoints that its clients use.
 ///
-/// @param name null: the default one, which nobody has to name
+/// @param name the tenant's name, or null for the default tenant, which needs no header
 /// @param targets how its clients reach the nodes
 record ClusterTenant(@Nullable String name, List<Target> targets) {
     ClusterTenant {

@@ -5,12 +5,13 @@ import io.lattice.it.cluster.Etcdctl;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The real etcdctl, one process for each put, on one node. Used by one thread. Always of the tenant
-/// that a call without a name belongs to.
+/// Puts keys on one node by running one etcdctl process per put. It always uses the tenant of calls
+/// without a tenant header. Only one thread may use it.
 final class EtcdctlClient implements PutClient {
     private static final Pattern REVISION = Pattern.compile("\"revision\":(\\d+)");
 
-    /// Where nothing listens, etcdctl tries again after ever longer pauses, and a round waits for its answer.
+    /// Bounds etcdctl's retries with growing backoff against a closed port, because the round waits
+    /// for its result.
     private static final String LIMIT = "--command-timeout=5s";
 
     private final Etcdctl etcdctl;
@@ -27,9 +28,8 @@ final class EtcdctlClient implements PutClient {
         if (result.exit() == 0 && revision.find()) {
             return Result.acknowledged(Long.parseLong(revision.group(1)));
         }
-        // Its texts don't tell a refused connection from one that broke, so that every error
-        // without a
-        // word of the server is ambiguous.
+        // etcdctl's messages do not distinguish a refused connection from a broken one, so every
+        // error that is not from the server is ambiguous.
         String error = result.err().lines().reduce("", (before, line) -> line);
         return Result.error(error.replace("Connection refused", "connection refused"));
     }

@@ -9,7 +9,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
-/// Does faults to one cluster and keeps the books of each tenant over all rounds. Owned by one thread.
+/// Runs the rounds of a failover test. Each round injects a fault into the cluster under load, and
+/// then checks each tenant's data against the writes of all rounds. Only one thread may use this
+/// class.
 final class FailoverRun {
     private final TestCluster cluster;
     private final List<Books> books;
@@ -22,7 +24,7 @@ final class FailoverRun {
 
     private long longestGapNanos;
 
-    /// Whether a round broke off, what it wrote isn't in the books, and no later round can be judged.
+    /// Whether a round was aborted. Its writes were not recorded, so no later round can be checked.
     private boolean brokenOff;
 
     /// @param cluster ready, and holding nothing that this run has not written
@@ -39,7 +41,7 @@ final class FailoverRun {
         this.books = tenants.stream().map(tenant -> new Books(cluster, tenant)).toList();
     }
 
-    /// What the rounds came to.
+    /// The totals and consistency violations of a series of rounds.
     record Result(int rounds, long acknowledged, long longestGapMs, List<Violation> violations) {
         Result {
             violations = List.copyOf(violations);

@@ -12,8 +12,9 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
-/// What is done to the cluster in a round, named as the script that runs it. Each fault is healed before
-/// it returns, and writes have to go on through every node that should take them.
+/// The faults that a failover round can inject, each named after the script that runs it. A fault
+/// is healed before its `run` method returns. Meanwhile, writes must keep succeeding through every
+/// node that should accept them.
 enum Fault {
     KILL_LEADER {
         @Override
@@ -141,9 +142,9 @@ enum Fault {
     /// A leader whose log isn't synced for 5 s hands over; the rest is an election and a slow machine.
     private static final Duration HUNG_DISK_LIMIT = Duration.ofSeconds(15);
 
-    /// Does it, waits until it shows, and heals it.
+    /// Injects the fault, waits for it to take effect, and heals it.
     ///
-    /// @return what was done to whom
+    /// @return a description of the fault and the affected nodes
     abstract String run(Round round);
 
     /// Whether the servers have to run with [DiskFaults].
@@ -181,7 +182,8 @@ enum Fault {
             return followers.get(random.nextInt(followers.size()));
         }
 
-        /// Clients are calm meanwhile: they'd only take the processors from the start, and meet nothing new.
+        /// Restarts a node. The clients slow down meanwhile, because they would only take CPU time
+        /// from the startup without testing anything more.
         void restart(int index) {
             workloads.forEach(Workload::calm);
             cluster.startNode(index);

@@ -7,15 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// A manifest of several Raft groups, g1, g2 and so on, each on all nodes and with one tenant: the default one in g1, t2
-/// in g2 and so on. The client certificate may use them all.
+/// Writes a failover test's manifest with several Raft groups (g1, g2 and so on) to the control
+/// plane. Each group spans all nodes and has one tenant: the default tenant in g1, t2 in g2, and so
+/// on. The client certificate may use all tenants.
 final class Groups {
     /// As many as the client certificate has names for.
     static final int MOST = TestCertificates.TENANTS;
 
     private Groups() {}
 
-    /// Puts it.
+    /// Writes the manifest.
     ///
     /// @param cluster to be started with it, so far only prepared
     /// @param count 1 to [#MOST]

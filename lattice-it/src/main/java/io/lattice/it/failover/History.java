@@ -6,7 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What the clients of one round saw. Thread safe.
+/// Records the writes and reads that clients performed in one round of a failover test.
+/// Thread-safe.
 final class History {
     private final List<Write> writes = new ArrayList<>();
     private final List<RegisterRead> reads = new ArrayList<>();

@@ -20,12 +20,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// A jetcd client of one node, which never retries by itself. Used by one thread.
+/// A jetcd client for one node, with automatic retries disabled. Only one thread may use it.
 ///
-/// A connection that failed is made anew at the next call, so that the pause that a gRPC channel takes
-/// after a failure does not count as an outage of the server.
+/// After a connection failure, the next call reconnects, so that gRPC's reconnect backoff is not
+/// counted as a server outage.
 final class JetcdClient implements PutClient {
-    /// Longer than any pause or cut, so that an answer that comes after it is seen.
+    /// Longer than any pause or partition, so that a response that arrives afterwards is still
+    /// observed.
     private static final long LIMIT_SECONDS = 12;
 
     private static final Result TOO_LATE =
@@ -117,7 +118,7 @@ final class JetcdClient implements PutClient {
 
     /// Reads linearizably.
     ///
-    /// @return null if there was no answer
+    /// @return the result, or null if the read failed or timed out
     @Nullable RegisterRead get(String key, String name) {
         if (broken.getAndSet(false)) {
             close();

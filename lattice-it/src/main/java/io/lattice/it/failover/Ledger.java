@@ -8,12 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Everything that was written in all rounds, held against what the store has.
+/// Records the writes of all rounds of a failover test and checks the store against them, to detect
+/// lost or duplicated writes.
 ///
-/// Numbered keys are put once, so each must be there once and untouched, with the revision of its
-/// acknowledgement. Registers are put again and again by one writer each. Nothing else writes, so the
-/// store's revision must be exactly its starting one plus the puts that can be seen: an application
-/// too many shows there, whatever key it hit.
+/// A numbered key is put once, so an acknowledged one must exist unmodified, at the acknowledged
+/// revision. A register is a key that one writer puts repeatedly. Nothing else writes, so the
+/// store's revision must equal its starting revision plus the number of visible puts. This reveals
+/// a duplicate apply on any key.
 final class Ledger {
     private final long startRevision;
     private final Map<String, Write> numbered = new HashMap<>();
@@ -26,7 +27,7 @@ final class Ledger {
         this.startRevision = startRevision;
     }
 
-    /// What a key holds.
+    /// The value and metadata of a key in the store.
     record Entry(long number, long createRevision, long modRevision, long version) {}
 
     long acknowledged() {
@@ -145,7 +146,8 @@ final class Ledger {
                 .toList();
     }
 
-    /// The acknowledged register writes among `writes`, for a look at each in the store's history.
+    /// Returns the acknowledged register writes among `writes`, to be checked against the store's
+    /// history.
     static List<Write> registerAcknowledgements(List<Write> writes) {
         return writes.stream()
                 .filter(write -> write.isAcknowledged() && Workload.isRegister(write.key()))

@@ -8,10 +8,10 @@ interface PutClient extends AutoCloseable {
     @Override
     void close();
 
-    /// How a put ended.
+    /// The outcome of a put.
     ///
-    /// @param revision of the acknowledgement, else 0
-    /// @param error what the client was told, else empty
+    /// @param revision the acknowledged revision, otherwise 0
+    /// @param error the error that the client received, otherwise empty
     record Result(Write.Outcome outcome, long revision, String error) {
         static Result acknowledged(long revision) {
             return new Result(Write.Outcome.ACKNOWLEDGED, revision, "");

@@ -9,8 +9,9 @@ import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Judges a history by the clock: what was acknowledged before something else began has to be seen by
-/// it. All times are of one machine's monotonic clock.
+/// Checks that a history of operations respects real-time order: each operation must observe
+/// everything that was acknowledged before it began. All times come from one machine's monotonic
+/// clock.
 final class RealTime {
     private RealTime() {}
 
@@ -22,7 +23,7 @@ final class RealTime {
         return found;
     }
 
-    /// Something that ended, and what it proved.
+    /// A completed operation and the state that it proves.
     private record Known(long end, @Nullable Write write, @Nullable RegisterRead read) {
         long revision() {
             if (write != null) {
@@ -37,7 +38,7 @@ final class RealTime {
         }
     }
 
-    /// Walks through all operations by their start and keeps what had ended by then.
+    /// Iterates over the operations by start time, tracking those that had completed by then.
     private static final class Sweep {
         private final History history;
         private final Consumer<Violation> report;

@@ -1,10 +1,11 @@
 package io.lattice.it.failover;
 
-/// One linearizable read of a register that was answered.
+/// One successful linearizable read of a register, a key that one writer updates with increasing
+/// numbers.
 ///
 /// @param number the register's value; 0 if it was not there
 /// @param modRevision the revision that wrote it; 0 if it was not there
-/// @param headerRevision the store's revision in the answer
+/// @param headerRevision the store's revision in the response
 /// @param start and end are System.nanoTime around the call
 record RegisterRead(
         String key,

@@ -15,7 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What the three nodes hold of one tenant after a round, read through our own stubs.
+/// Reads one tenant's data from all three nodes after a failover round, using Lattice's own stubs,
+/// and checks that the nodes agree.
 final class Replicas {
     private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
     private static final long READ_SECONDS = 60;
@@ -29,7 +30,7 @@ final class Replicas {
         this.tenant = tenant;
     }
 
-    /// The content at one revision, the same on every node, and what was wrong with that.
+    /// The tenant's data at one revision, and any differences found between the nodes.
     record Content(long revision, Map<String, Ledger.Entry> entries, List<Violation> violations) {}
 
     /// The store's current revision, read linearizably.
@@ -37,8 +38,9 @@ final class Replicas {
         return revision(0);
     }
 
-    /// As that node answers. A cluster that is ready is so for the default tenant: another one's group may just be electing
-    /// its leader, or handing over.
+    /// Returns the revision from one node, retrying as needed. Cluster readiness covers only the
+    /// default tenant, and another tenant's group may still be electing a leader or transferring
+    /// leadership.
     private long revision(int index) {
         long[] revision = {0};
         Await.until(

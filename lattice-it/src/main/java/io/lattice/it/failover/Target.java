@@ -7,10 +7,10 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import org.jspecify.annotations.Nullable;
 
-/// One node as its clients reach it.
+/// The endpoint through which a failover test's clients reach one node.
 ///
 /// @param tls null: plain text
-/// @param tenant what they name with each call; null: none
+/// @param tenant the tenant header for each call, or null for none
 record Target(
         String name,
         String host,

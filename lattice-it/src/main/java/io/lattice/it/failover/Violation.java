@@ -2,13 +2,13 @@ package io.lattice.it.failover;
 
 import java.util.List;
 
-/// A promise that was broken.
+/// A violation of a consistency guarantee, found by a failover test.
 ///
 /// @param evidence the part of the history that shows it
 record Violation(Kind kind, String what, List<String> evidence) {
     private static final int SHOWN = 30;
 
-    /// Which promise.
+    /// The kind of consistency violation.
     enum Kind {
         LOST,
         DOUBLED,

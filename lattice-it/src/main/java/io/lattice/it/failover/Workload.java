@@ -11,12 +11,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
-/// Writers and readers on every node, each on a thread of its own, until [#stop()].
+/// Generates the client load of a failover test: writers and readers for every node, each on its
+/// own thread, until [#stop()].
 ///
-/// Writers put numbered keys once each, by jetcd and by etcdctl; one jetcd writer for each node counts up
-/// a register. Readers read the registers linearizably through every node. The paces keep the clients'
-/// share of a small machine low and are no waiting for anything. Workloads that run side by side share
-/// that share.
+/// Writers put each numbered key once, through jetcd and etcdctl. One more jetcd writer per node
+/// puts increasing numbers into a single key, its register. Readers read the registers linearizably
+/// through every node. The pauses between requests only limit the clients' CPU use on a small
+/// machine, and do not wait for any event. Concurrent workloads split that budget.
 final class Workload implements AutoCloseable {
     private static final String REGISTER = "failover/register/";
     private static final Duration WRITE_PACE = Duration.ofMillis(15);
@@ -80,7 +81,7 @@ final class Workload implements AutoCloseable {
     private void startClients(Target target) {
         startOpenWriter(target);
         if (target.tenant() == null) {
-            // It can name none.
+            // etcdctl cannot send a tenant header.
             startWriter(
                     target,
                     "etcdctl",
@@ -120,8 +121,8 @@ final class Workload implements AutoCloseable {
                 });
     }
 
-    /// Puts at a steady pace without waiting for answers, so that a few that hang don't hide that others
-    /// go through. At most 500 are under way.
+    /// Puts at a steady rate without waiting for responses, so that a few hanging puts do not hide
+    /// that others succeed. At most 500 are in flight.
     private void startOpenWriter(Target target) {
         String title = "jetcd on " + target.name();
         start(

@@ -1,12 +1,12 @@
 package io.lattice.it.failover;
 
-/// One attempt to put one value.
+/// One attempt to put a value in a failover test, with its timing and outcome.
 ///
 /// @param number the value; for a register it grows with every attempt
 /// @param client who wrote, and through which node
 /// @param start and end are System.nanoTime around the call
-/// @param revision of the acknowledgement, else 0
-/// @param error what the client was told, else empty
+/// @param revision the acknowledged revision, otherwise 0
+/// @param error the error that the client received, otherwise empty
 record Write(
         String key,
         long number,
@@ -17,7 +17,7 @@ record Write(
         long revision,
         String error) {
 
-    /// What the client knows.
+    /// What the client knows about whether a write was applied.
     enum Outcome {
         /// The server said that it is done.
         ACKNOWLEDGED,

@@ -1,8 +1,8 @@
-/// The failover driver: writers and readers on every node of a three-node cluster, a fault under them,
-/// and the proof of what was kept. [FailoverMain] reads the command line and repeats rounds, [Fault] is
-/// what happens in one, [Workload] runs the clients on threads of their own, [History] collects what they
-/// saw, [Replicas] reads what is there afterwards, [Ledger] and [RealTime] judge. All but the clients
-/// runs on the main thread.
+/// The failover test driver. It runs writers and readers against every node of a three-node
+/// cluster, injects a fault, and verifies consistency. [FailoverMain] parses the command line and
+/// repeats rounds, and [Fault] defines a round's fault. [Workload] runs the clients on their own
+/// threads, and [History] records their results. [Replicas] reads the data afterwards, and [Ledger]
+/// and [RealTime] check it. Everything except the clients runs on the main thread.
 @NullMarked
 package io.lattice.it.failover;
 

@@ -9,11 +9,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The manifest that an etcd holds for clusters of [LatticeKind#placed(String)].
+/// Writes manifest documents (tenants and Raft groups) to an etcd that acts as the control plane
+/// for clusters of [LatticeKind#placed(String)].
 ///
-/// @param etcd whose first node is asked
+/// @param etcd the etcd cluster, whose first node receives the requests
 public record ControlPlane(TestCluster etcd) {
-    /// The section of a node's configuration that makes it follow this manifest. Further keys may come after it.
+    /// Returns the configuration section that makes a node use this control plane. More keys may be
+    /// appended.
     public String section() {
         return """
         [control_plane]

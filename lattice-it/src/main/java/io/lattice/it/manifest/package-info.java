@@ -1,4 +1,5 @@
-/// A control plane for tests and for the failover driver: an etcd, and the manifest in it.
+/// A control plane for tests and the failover driver: an etcd that stores the manifest of tenants
+/// and Raft groups.
 @NullMarked
 package io.lattice.it.manifest;
 

@@ -21,7 +21,8 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// One watch stream and everything that came on it. Requests are sent by one thread; answers may be looked at by any.
+/// Opens one watch stream and records all its responses. One thread sends the requests, and any
+/// thread may read the responses.
 public final class WatchRecorder implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Metadata.Key<String> HAS_LEADER =
@@ -45,7 +46,7 @@ public final class WatchRecorder implements AutoCloseable {
         requests = (ClientCallStreamObserver<WatchRequest>) stub.watch(receiver);
     }
 
-    /// Has calls want a node with a leader.
+    /// Returns an interceptor that makes calls require a leader.
     public static ClientInterceptor wantsLeader() {
         Metadata metadata = new Metadata();
         metadata.put(HAS_LEADER, "true");
@@ -57,7 +58,7 @@ public final class WatchRecorder implements AutoCloseable {
         return new WatchRecorder(channel, false, true);
     }
 
-    /// Opens a stream that wants a node with a leader.
+    /// Opens a stream that requires a leader.
     public static WatchRecorder openWithLeader(Channel channel) {
         return new WatchRecorder(channel, true, true);
     }
@@ -67,7 +68,7 @@ public final class WatchRecorder implements AutoCloseable {
         return new WatchRecorder(channel, false, false);
     }
 
-    /// Whether a request would be sent rather than kept here until the server reads on.
+    /// Returns whether flow control allows a request to be sent without buffering.
     public boolean canSend() {
         return requests.isReady();
     }
@@ -99,43 +100,43 @@ public final class WatchRecorder implements AutoCloseable {
         requests.onCompleted();
     }
 
-    /// Everything received so far.
+    /// Returns all responses received so far.
     public List<WatchResponse> responses() {
         synchronized (responses) {
             return List.copyOf(responses);
         }
     }
 
-    /// How many responses were received so far.
+    /// Returns the number of responses received so far.
     public int count() {
         synchronized (responses) {
             return responses.size();
         }
     }
 
-    /// What was received for one id.
+    /// Returns the responses for one watch ID.
     public List<WatchResponse> of(long id) {
         return responses().stream().filter(r -> r.getWatchId() == id).toList();
     }
 
-    /// The same, with the notifications for the whole stream.
+    /// Returns the responses for one watch ID, together with stream-wide notifications.
     public List<WatchResponse> toldOf(long id) {
         return responses.stream()
                 .filter(r -> r.getWatchId() == id || (r.getWatchId() < 0 && !r.getCreated()))
                 .toList();
     }
 
-    /// The events received for one id.
+    /// Returns the events received for one watch ID.
     public List<Event> events(long id) {
         return of(id).stream().flatMap(r -> r.getEventsList().stream()).toList();
     }
 
-    /// How the server ended the stream, null if it hasn't.
+    /// Returns the stream's final status, or null if it is still open.
     public @Nullable Status end() {
         return end;
     }
 
-    /// Waits until what was received is as wanted.
+    /// Waits until the recorded responses satisfy the condition.
     public void await(String what, Predicate<WatchRecorder> condition) {
         Await.until(what, LIMIT, () -> condition.test(this), this::summary);
     }

@@ -15,11 +15,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Holds what a watcher received against the history of all changes, and names each broken promise of a watch: it is told of
-/// the events of its range that its filters let through, from its start on and as long as it is open, and of nothing else;
-/// they come in order, each once, none is left out, those of a revision come together; a stream resumed at the next revision
-/// goes on without a gap; a progress notification is overtaken by nothing that it covers; the previous record is the right
-/// one; one that compaction ends needed what is gone.
+/// Checks a watcher's responses against the store's full history, and reports each violation of
+/// these watch guarantees:
+///
+/// - While open, the watcher receives exactly the events from its start revision on that match its
+///   range and filters.
+/// - Events arrive in order, once each and without gaps, and the events of one revision arrive
+///   together.
+/// - A stream resumed at the next revision continues without a gap.
+/// - No event arrives after a progress notification that covers its revision.
+/// - An event's previous key-value is correct.
+/// - Compaction cancels a watcher only if the watcher needed a compacted revision.
 public final class WatchValidator {
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
     private static final Comparator<ByteString> KEY_ORDER =
@@ -30,13 +36,18 @@ public final class WatchValidator {
     private final long compacted;
     private final Map<ByteString, TreeMap<Long, KeyValue>> versions = new HashMap<>();
 
+    /// Creates a validator for a store that was never compacted.
+    ///
     /// @param history every change of the store from the first one on, in order
     public WatchValidator(List<Event> history) {
         this(history, 0);
     }
 
+    /// Creates a validator.
+    ///
     /// @param history every change of the store from the first one on, in order
-    /// @param compacted an event up to this revision may come without the record before it, which may be gone
+    /// @param compacted events up to this revision may lack their previous key-value, which may
+    ///     have been compacted
     public WatchValidator(List<Event> history, long compacted) {
         this.history = history.stream().map(WatchValidator::bare).toList();
         this.happened = new HashSet<>(this.history);
@@ -47,12 +58,12 @@ public final class WatchValidator {
         }
     }
 
-    /// What one watcher, perhaps resumed several times, asked for and received.
+    /// The request and responses of one watcher, which may have been resumed several times.
     ///
     /// @param name for reports
     /// @param asked its first request, which says range, start, filters and the like
-    /// @param responses all of its responses in order, of all the streams on which it was resumed, with those that created
-    ///     it and with progress notifications for the whole stream
+    /// @param responses all of its responses in order, of all the streams on which it was resumed,
+    ///     with those that created it and with progress notifications for the whole stream
     public record Received(String name, WatchCreateRequest asked, List<WatchResponse> responses) {
         boolean covers(ByteString key) {
             ByteString from = asked.getKey().isEmpty() ? LOWEST_KEY : asked.getKey();
@@ -73,9 +84,10 @@ public final class WatchValidator {
         }
     }
 
-    /// The promises broken, none if all is well.
+    /// Returns the violated guarantees, or an empty list if there are none.
     ///
-    /// @param to up to here the watcher must have received everything, unless it was ended
+    /// @param to the revision up to which the watcher must have received all events, unless it was
+    ///     canceled
     public List<String> check(Received received, long to) {
         Course course = new Course(received);
         received.responses().forEach(course::next);
@@ -88,28 +100,28 @@ public final class WatchValidator {
         return broken.stream().map(text -> received.name() + ": " + text).toList();
     }
 
-    /// What one watcher was told, response by response.
+    /// Tracks the state of one watcher, response by response.
     private final class Course {
         private final Received received;
         private final WatchCreateRequest asked;
         private final List<String> broken = new ArrayList<>();
         private final List<Event> events = new ArrayList<>();
 
-        /// The revisions that compaction took before it was told of them, lowest and highest.
+        /// The inclusive ranges of revisions that were compacted before the watcher received them.
         private final List<long[]> overtaken = new ArrayList<>();
 
         private boolean open;
 
-        /// The first revision that it has to be told of, -1 as long as it isn't created.
+        /// The first revision that the watcher must receive, or -1 until it is known.
         private long from;
 
-        /// The highest revision that it was told of, by events or a notification.
+        /// The highest revision reported by an event or a progress notification.
         private long told;
 
-        /// By a notification only.
+        /// The highest revision reported by a progress notification.
         private long covered;
 
-        /// The revision that has come whole.
+        /// The last revision that was received completely.
         private long whole;
 
         private boolean inFragments;
@@ -245,7 +257,7 @@ public final class WatchValidator {
     }
 
     private void checkContent(Course course, long to) {
-        // What waits for a watcher that is cancelled needn't come any more.
+        // Pending events of a canceled watcher need not be delivered.
         long end = course.open ? to : Math.min(to, course.told);
         Map<Event, Integer> seen = new HashMap<>();
         for (Event event : course.events) {

@@ -1,4 +1,5 @@
-/// Records what servers send on watch streams, and judges it: against the promises of a watch, and against etcd.
+/// Records the responses on watch streams, and checks them against the watch guarantees and against
+/// etcd.
 @NullMarked
 package io.lattice.it.watch;
 
