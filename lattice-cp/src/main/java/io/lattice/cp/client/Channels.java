@@ -58,7 +58,7 @@ public final class Channels {
                             SslContextBuilder.forClient()
                                     .keyManager(tls.keys())
                                     .trustManager(tls.trust()),
-                            // The other providers copy the keys once, and these may change.
+                            // The other providers copy the keys once, but the keys may be rotated.
                             SslProvider.JDK)
                     .protocols("TLSv1.2", "TLSv1.3")
                     .build();

@@ -73,7 +73,7 @@ public final class ManifestSteps {
                                     + " or more: that is in force, and an epoch never goes back"));
         }
         if (!after.getGroup().equals(before.getGroup())) {
-            // Its data would stay behind in the group that it leaves.
+            // The tenant's data would stay behind in its former group.
             problems.add(
                     new Problem(
                             key,

@@ -175,11 +175,11 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
 
     /// The condition under which a Raft group acknowledges a write.
     public enum Durability {
-        /// When a majority of the voters have it on disk.
+        /// A write is acknowledged when a majority of the voters have it on disk.
         QUORUM,
-        /// When all voters have it on disk.
+        /// A write is acknowledged when all voters have it on disk.
         SYNC,
-        /// When a majority of the voters have it in memory.
+        /// A write is acknowledged when a majority of the voters have it in memory.
         ASYNC
     }
 

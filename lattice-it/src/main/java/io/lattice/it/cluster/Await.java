@@ -18,11 +18,11 @@ public final class Await {
 
     private Await() {}
 
-    /// Polls `condition` until it holds. An exception of the condition counts as "not yet" and becomes
-    /// the cause if the time runs out.
+    /// Polls `condition` until it holds. An exception from the condition counts as "not yet" and
+    /// becomes the cause of a timeout.
     ///
     /// @param what completes the sentence "gave up waiting until …"
-    /// @param context is asked for more to print when the time runs out
+    /// @param context supplies extra diagnostics for the timeout message
     /// @throws AwaitTimeoutException after `limit`
     public static void until(
             String what, Duration limit, Callable<Boolean> condition, Supplier<String> context) {
@@ -62,7 +62,7 @@ public final class Await {
         return context.isEmpty() ? "" : "\n" + context;
     }
 
-    /// The condition did not hold in time.
+    /// Thrown when a condition does not hold in time, or the wait is interrupted.
     public static final class AwaitTimeoutException extends RuntimeException {
         AwaitTimeoutException(String message, @Nullable Throwable cause) {
             super(message, cause);

@@ -61,7 +61,7 @@ final class ClassCache {
         Path cache = folder.resolve(READY).resolve(fingerprint(command, classPath) + ".aot");
         try {
             Files.createDirectories(folder);
-            // Other test processes wait for the first one's.
+            // Other test processes wait while the first one builds the cache.
             try (FileChannel channel =
                             FileChannel.open(
                                     folder.resolve("lock"),
@@ -69,7 +69,7 @@ final class ClassCache {
                                     StandardOpenOption.WRITE);
                     FileLock _ = channel.lock()) {
                 if (!Files.exists(cache)) {
-                    // 80 MB each, and the former ones' jars are gone.
+                    // Delete older caches: each takes 80 MB, and their jars are gone.
                     TestCluster.deleteTree(folder.resolve(READY));
                     unpackLibraries(
                             classPath, Files.createDirectories(cache.resolveSibling(LIBRARIES)));
@@ -132,7 +132,7 @@ final class ClassCache {
             for (int i = 0; i < NODES; i++) {
                 cluster.awaitReady(i, LIMIT);
             }
-            // For the classes of requests.
+            // Send requests so that the classes that serve them are loaded.
             NodeClient client = cluster.client(0);
             client.grantWithKeys(1, LIMIT.toSeconds(), "trained/", REQUESTS);
             for (int i = 0; i < REQUESTS; i++) {

@@ -42,7 +42,7 @@ public final class DiskFaults {
 
     /// Compiles the library into `folder`.
     ///
-    /// @throws IllegalStateException if that doesn't work, with what gcc said
+    /// @throws IllegalStateException with gcc's output, if compilation fails
     public static DiskFaults create(Path folder) {
         return new DiskFaults(Preloaded.compile(NAME, folder), "");
     }
@@ -64,7 +64,8 @@ public final class DiskFaults {
                 javaOptions);
     }
 
-    /// From now on syncs of the node's files that match `pattern` misbehave; another fault of the node is replaced.
+    /// Injects a fault into subsequent syncs of the node's files that match `pattern`, replacing
+    /// any earlier fault of the node.
     ///
     /// @param pattern a shell pattern for absolute paths, in which `*` matches slashes too
     public void inject(NodeSpec node, Mode mode, String pattern) {

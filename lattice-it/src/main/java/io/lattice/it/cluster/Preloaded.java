@@ -18,7 +18,7 @@ final class Preloaded {
 
     /// Compiles `name`.c of this package into `folder`, and returns the library's absolute path.
     ///
-    /// @throws IllegalStateException if that doesn't work, with what gcc said
+    /// @throws IllegalStateException with gcc's output, if compilation fails
     static Path compile(String name, Path folder) {
         String file = name + ".c";
         Path source = folder.resolve(file).toAbsolutePath();

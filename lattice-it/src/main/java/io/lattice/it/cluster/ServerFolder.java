@@ -39,7 +39,7 @@ public final class ServerFolder {
         try {
             Files.createSymbolicLink(folder, memory);
         } catch (FileAlreadyExistsException madeByAnotherProcess) {
-            // Or it was there without its target, which a restart of the machine takes away.
+            // The link may also have existed without its target, which a reboot removes.
         }
     }
 }

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ServerKind
         permits EtcdKind, LatticeKind, FewFiles, SmallHeap, CombinedNodes, ClassCache.Trainees {
 
-    /// A cluster as its nodes' configuration describes it.
+    /// The cluster's name, nodes and certificates, as given in the nodes' configuration.
     ///
-    /// @param tls null: plain text
+    /// @param tls the certificates, or null for plaintext
     record Layout(String name, List<NodeSpec> nodes, @Nullable TestCertificates tls) {
         public Layout {
             nodes = List.copyOf(nodes);

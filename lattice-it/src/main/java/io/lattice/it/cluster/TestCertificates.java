@@ -11,19 +11,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLException;
 
-/// A certificate authority with one server and one client certificate, in a folder of its own: ca.crt,
-/// server.crt, server.key, client.crt, client.key.
+/// A test certificate authority with one server and one client certificate, in a dedicated
+/// directory: ca.crt, server.crt, server.key, client.crt, client.key.
 public record TestCertificates(Path folder) {
     /// The number of tenants in one manifest that the client certificate has identities for.
     public static final int TENANTS = 8;
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    /// Makes everything with the openssl program. The server certificate serves as a client certificate
-    /// between the nodes as well.
+    /// Generates the authority and both certificates with openssl. Nodes also use the server
+    /// certificate as a client certificate for peer connections.
     ///
-    /// @param addresses the IP addresses that the server certificate is for, besides localhost and names
-    ///     below lattice.test
+    /// @param addresses the IP addresses that the server certificate is for, besides localhost and
+    ///     names below lattice.test
     public static TestCertificates create(Path folder, List<String> addresses) {
         try {
             Files.createDirectories(folder);
@@ -96,7 +96,7 @@ public record TestCertificates(Path folder) {
         return folder.resolve("client.key");
     }
 
-    /// Makes a further client certificate of the same authority.
+    /// Issues another client certificate from the same authority.
     ///
     /// @param name its common name, and that of its files
     /// @param alternative a subject alternative name as openssl writes it

@@ -15,8 +15,8 @@ public sealed interface TestNetwork extends AutoCloseable
     /// Returns the prefix for the command line of the node's process.
     List<String> prefix(int index);
 
-    /// Drops, without a trace, all packets between that node and every other node, both ways; the clients
-    /// on this side still reach it.
+    /// Silently drops all packets between the node and every other node, in both directions.
+    /// Clients can still reach the node.
     ///
     /// @throws UnsupportedOperationException on loopback
     void cutFromPeers(int index);

@@ -81,12 +81,12 @@ public final class Tools {
                                 "-XX:+UseCompactObjectHeaders",
                                 "-XX:+PerfDisableSharedMem",
                                 "-XX:+ExitOnOutOfMemoryError",
-                                // A test node lives for seconds: what it costs is its start.
+                                // A test node lives for seconds, so startup dominates its cost.
                                 "-XX:TieredStopAtLevel=1",
                                 "-XX:+UseSerialGC",
                                 "-XX:MetaspaceSize=128m",
                                 "-Xmx512m",
-                                // Page faults are dear in virtual machines.
+                                // Page faults are expensive in virtual machines.
                                 "-Xmn32m",
                                 "-XX:+UseTransparentHugePages",
                                 // The class cache is mapped as it is, and only what runs is

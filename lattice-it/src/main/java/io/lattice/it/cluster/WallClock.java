@@ -36,7 +36,7 @@ public final class WallClock {
 
     /// Compiles the library into `folder`.
     ///
-    /// @throws IllegalStateException if that doesn't work, with what gcc said
+    /// @throws IllegalStateException with gcc's output, if compilation fails
     public static WallClock create(Path folder) {
         return new WallClock(Preloaded.compile(NAME, folder));
     }

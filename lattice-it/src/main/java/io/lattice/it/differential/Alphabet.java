@@ -31,24 +31,24 @@ public final class Alphabet {
 
     private Alphabet() {}
 
-    /// A key that a write may use.
+    /// Returns a random key that is valid for a write.
     static ByteString key(Random random) {
         return random.nextInt(12) == 0
                 ? many(random.nextInt(MANY))
                 : KEYS.get(random.nextInt(KEYS.size()));
     }
 
-    /// The key number `index` of a family that is larger than a stream's first chunk.
+    /// Returns key number `index` of a key family that is larger than a stream's first chunk.
     static ByteString many(int index) {
         return text("m/%03d".formatted(index));
     }
 
-    /// As [#key(Random)], now and then empty.
+    /// Returns a key as [#key(Random)] does, or occasionally an empty key.
     static ByteString keyOrEmpty(Random random) {
         return random.nextInt(40) == 0 ? ByteString.EMPTY : key(random);
     }
 
-    /// An end that goes with `key` in one of the ways that clients use, or in none.
+    /// Returns a range end for `key`, either in a form that clients use or an arbitrary one.
     static ByteString rangeEnd(Random random, ByteString key) {
         return switch (random.nextInt(10)) {
             case 0, 1, 2 -> ByteString.EMPTY;
@@ -72,7 +72,8 @@ public final class Alphabet {
         return ZERO;
     }
 
-    /// Mostly short; seldom large enough that a stream needs several chunks.
+    /// Returns a value that is usually short, and rarely large enough to need several stream
+    /// chunks.
     static ByteString value(Random random) {
         int kind = random.nextInt(400);
         if (kind == 0) {

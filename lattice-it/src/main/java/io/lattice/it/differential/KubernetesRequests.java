@@ -127,7 +127,8 @@ public final class KubernetesRequests implements SequenceSource {
         return SymbolicRevisions.current(-(long) random.nextInt(OBJECTS));
     }
 
-    /// A list in pages: each continues after a key of the page before, all at one revision.
+    /// Returns a paginated list at one revision. Each page continues after a key of the previous
+    /// page.
     private static List<Step> list(Random random) {
         ByteString prefix = ByteString.copyFromUtf8(prefix(random));
         ByteString end = Alphabet.prefixEnd(prefix);

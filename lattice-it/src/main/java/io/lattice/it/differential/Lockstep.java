@@ -42,10 +42,10 @@ final class Lockstep {
         this.coverage = coverage;
     }
 
-    /// Empties both stores, brings them to the same revision and compacts them there, so that nothing of
-    /// what was played before shows any more.
+    /// Empties both stores, brings them to the same revision and compacts them there, so that
+    /// earlier requests leave no trace.
     ///
-    /// @throws StoreBrokenException if a store doesn't do what that takes
+    /// @throws StoreBrokenException if a store fails one of these steps
     void level() {
         revokeLeases(oracle);
         revokeLeases(subject);
@@ -208,8 +208,8 @@ final class Lockstep {
         };
     }
 
-    /// A txn that only reads needs no round of the cluster if each of its ranges is serializable, so also
-    /// if there is none.
+    /// Returns whether the txn contains only ranges. Such a txn needs no quorum round trip if all
+    /// its ranges are serializable, or if it has none.
     private static boolean isReadOnly(TxnRequest txn) {
         return ops(txn).allMatch(op -> op.hasRequestRange());
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class MessageDifference {
     private MessageDifference() {}
 
-    /// Null if the messages are equal, else the field's path and both values.
+    /// Returns null if the messages are equal, otherwise the field's path and both values.
     static @Nullable String between(String path, Message expected, Message actual) {
         for (FieldDescriptor field : expected.getDescriptorForType().getFields()) {
             String at = path + "." + field.getName();

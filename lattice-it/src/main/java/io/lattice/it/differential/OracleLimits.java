@@ -32,7 +32,7 @@ final class OracleLimits {
     private final Set<Long> deletedFromKey = new HashSet<>();
     private final Set<Long> compactedAt = new HashSet<>();
 
-    /// Five or more steps, fewer than `max`, without those that may not be sent.
+    /// Generates at least five and fewer than `max` steps, skipping unsafe requests.
     static List<Step> safeSteps(Random random, int max, Function<Random, Step> source) {
         int count = 5 + random.nextInt(max - 5);
         List<Step> steps = new ArrayList<>();
@@ -45,12 +45,12 @@ final class OracleLimits {
         return steps;
     }
 
-    /// Whether the request may be sent at all.
+    /// Returns whether the request is safe to send to the oracle.
     static boolean isSafe(Message request) {
         return !(request instanceof TxnRequest txn) || !(deletesFromKey(txn) && putsIgnoring(txn));
     }
 
-    /// The request itself, or the nearest one that may be sent while the store is at revision `current`.
+    /// Returns the request, or the closest variant that is safe to send at revision `current`.
     Message adjust(Message request, long current) {
         if (request instanceof CompactionRequest compaction) {
             long revision = compaction.getRevision();
@@ -72,14 +72,14 @@ final class OracleLimits {
         return request;
     }
 
-    /// Takes note of a request that was carried out and made `revision`.
+    /// Records that a request was applied and created `revision`.
     void applied(Message request, long revision) {
         if (request instanceof TxnRequest txn && deletesFromKey(txn)) {
             deletedFromKey.add(revision);
         }
     }
 
-    /// Takes note of a compaction that was carried out.
+    /// Records a completed compaction.
     void compacted(long revision) {
         compactedAt.add(revision);
     }

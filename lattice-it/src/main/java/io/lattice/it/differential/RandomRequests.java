@@ -159,7 +159,8 @@ public final class RandomRequests implements SequenceSource {
                 .build();
     }
 
-    /// Any revision: mostly one that can be read, at times one beside or far off the edges.
+    /// Returns a revision that is usually readable, and sometimes just or far outside the readable
+    /// range.
     private static long revision(Random random) {
         return switch (random.nextInt(16)) {
             case 0 -> 0;
@@ -233,7 +234,8 @@ public final class RandomRequests implements SequenceSource {
         return random.nextInt(3) == 0 ? 0 : SymbolicRevisions.current(-random.nextInt(8));
     }
 
-    /// Many puts at once: fills the family of keys that a stream needs, or goes beyond the limit of ops.
+    /// Returns a txn of many puts, which fills the key family for streams or tests the limit on
+    /// operations.
     private static Message bulk(Random random) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         int ops = random.nextInt(6) == 0 ? OPS_LIMIT + random.nextInt(2) : 40;

@@ -41,7 +41,7 @@ final class ReplyComparison {
 
     private ReplyComparison() {}
 
-    /// Null if the replies agree, else the first difference.
+    /// Returns null if the replies agree, otherwise the first difference.
     static @Nullable String difference(Message request, StoreReply expected, StoreReply actual) {
         if (expected.code() != actual.code() || !expected.text().equals(actual.text())) {
             return "status: %s \"%s\" instead of %s \"%s\""
@@ -81,7 +81,7 @@ final class ReplyComparison {
         return MessageDifference.between(path, expected, actual);
     }
 
-    /// `actual` with the remaining time of `expected` if it is nearly that.
+    /// Returns `actual` with the remaining TTL of `expected`, if the two are within the tolerance.
     private static LeaseTimeToLiveResponse withTtlNear(
             LeaseTimeToLiveResponse expected, LeaseTimeToLiveResponse actual) {
         boolean near =
@@ -170,7 +170,8 @@ final class ReplyComparison {
                 : inRankedKeys(path, request, expected.getKvsList(), actual.getKvsList());
     }
 
-    /// Compares run by run: keys of one rank form a set. Of the last run a limit may have kept any.
+    /// Compares each run of keys that tie in the sort as a set. A limit may keep any keys of the
+    /// last run.
     private static @Nullable String inRankedKeys(
             String path, RangeRequest request, List<KeyValue> expected, List<KeyValue> actual) {
         int start = 0;

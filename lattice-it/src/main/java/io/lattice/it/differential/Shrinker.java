@@ -27,7 +27,7 @@ final class Shrinker {
     /// A list of requests that reproduces a difference, together with that difference.
     record Minimum(List<Step> steps, Divergence divergence, int trials) {}
 
-    /// The smallest list found, or null if `steps` itself shows no difference when it is played again.
+    /// Returns the smallest list found, or null if replaying `steps` shows no difference.
     @Nullable Minimum shrink(List<Step> steps) {
         Minimum best = attempt(steps);
         if (best == null) {
@@ -39,7 +39,7 @@ final class Shrinker {
         return new Minimum(best.steps(), best.divergence(), trials);
     }
 
-    /// Takes away halves, quarters, … single steps, as long as the difference stays.
+    /// Removes halves, then quarters, and finally single steps, as long as the difference remains.
     private Minimum dropSteps(Minimum start) {
         Minimum best = start;
         int chunk = Math.max(1, best.steps().size() / 2);
@@ -99,7 +99,7 @@ final class Shrinker {
         if (divergence == null) {
             return null;
         }
-        // What comes after the difference has no part in it.
+        // Steps after the difference cannot have caused it.
         int played = Math.min(divergence.index() + 1, steps.size());
         return new Minimum(List.copyOf(steps.subList(0, played)), divergence, trials);
     }

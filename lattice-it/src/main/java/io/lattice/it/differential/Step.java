@@ -2,9 +2,9 @@ package io.lattice.it.differential;
 
 import com.google.protobuf.Message;
 
-/// One request of a sequence.
+/// One request of a differential test's sequence.
 ///
-/// @param member which member of a cluster gets it, counted from 0, taken modulo its size
+/// @param member the zero-based index of the member that receives it, modulo the cluster's size
 /// @param request may hold [SymbolicRevisions]
 public record Step(Call call, int member, Message request) {
     private static final int SHOWN_CHARACTERS = 1_000;

@@ -3,7 +3,7 @@ package io.lattice.it.differential;
 import com.google.protobuf.Message;
 import java.util.concurrent.CompletableFuture;
 
-/// A server or cluster under comparison.
+/// A server or cluster whose responses a differential test compares.
 public interface Store {
     /// Returns the store's name in reports.
     String name();

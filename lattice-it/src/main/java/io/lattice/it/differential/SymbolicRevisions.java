@@ -24,17 +24,17 @@ final class SymbolicRevisions {
 
     private SymbolicRevisions() {}
 
-    /// The current revision plus `offset`.
+    /// Returns the symbolic form of the current revision plus `offset`.
     static long current(long offset) {
         return CURRENT + offset;
     }
 
-    /// The compacted revision plus `offset`.
+    /// Returns the symbolic form of the compacted revision plus `offset`.
     static long compacted(long offset) {
         return COMPACTED + offset;
     }
 
-    /// `message` with every relative revision, however deep, replaced by a number.
+    /// Returns `message` with every relative revision, at any depth, replaced by an absolute one.
     static Message resolve(Message message, long current, long compacted) {
         Message.Builder builder = message.toBuilder();
         for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
@@ -71,13 +71,13 @@ final class SymbolicRevisions {
         return Math.abs(number - anchor) < WINDOW;
     }
 
-    /// `message` on one line, with relative revisions by name, such as `current-2`.
+    /// Formats `message` on one line, with relative revisions by name, such as `current-2`.
     static String print(Message message) {
         return NUMBER.matcher(shorten(message))
                 .replaceAll(found -> name(Long.parseLong(found.group())));
     }
 
-    /// `message` on one line, with long runs of zero bytes counted instead of shown.
+    /// Formats `message` on one line, with long runs of zero bytes replaced by their length.
     static String shorten(Message message) {
         String text = TextFormat.printer().emittingSingleLine(true).printToString(message);
         return ZEROES.matcher(text)

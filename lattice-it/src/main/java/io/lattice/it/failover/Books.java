@@ -11,7 +11,10 @@ final class Books {
     private final Replicas replicas;
     private final Ledger ledger;
 
-    /// @param cluster ready, and holding nothing of the tenant that its clients have not written
+    /// Starts tracking a tenant.
+    ///
+    /// @param cluster a ready cluster that holds no data of the tenant other than its clients'
+    ///     writes
     Books(TestCluster cluster, ClusterTenant tenant) {
         this.tenant = tenant;
         this.replicas = new Replicas(cluster, tenant);
@@ -22,7 +25,7 @@ final class Books {
         return tenant;
     }
 
-    /// Of all rounds.
+    /// Returns the number of acknowledged writes in all rounds.
     long acknowledged() {
         return ledger.acknowledged();
     }

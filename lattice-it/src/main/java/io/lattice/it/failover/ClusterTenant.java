@@ -15,7 +15,7 @@ record ClusterTenant(@Nullable String name, List<Target> targets) {
         targets = List.copyOf(targets);
     }
 
-    /// The tenant with clients that go to the nodes themselves.
+    /// Returns a tenant whose clients connect directly to the nodes.
     static ClusterTenant of(TestCluster cluster, @Nullable String name) {
         return new ClusterTenant(
                 name,
@@ -24,12 +24,12 @@ record ClusterTenant(@Nullable String name, List<Target> targets) {
                         .toList());
     }
 
-    /// As messages call it.
+    /// Returns the tenant's name for messages.
     String title() {
         return name == null ? "default" : name;
     }
 
-    /// Our own connection to a node, for what this tenant has there.
+    /// Returns the harness's own client for this tenant on one node.
     NodeClient client(TestCluster cluster, int node) {
         NodeClient client = cluster.client(node);
         return name == null ? client : client.naming(name);

@@ -19,13 +19,15 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// `FailoverMain FAULT --rounds N [--dir D] [--base-port P] [--seed S] [--server lattice|etcd]
-/// [--groups G] [--insecure]`: starts a three-node cluster with mutual TLS under D, plays N rounds, ends the
-/// cluster. With G groups, 2 or more, the nodes follow a control plane that gives them so many Raft groups.
+/// The command-line entry point of the failover test: `FailoverMain FAULT --rounds N` `[--dir D]`
+/// `[--base-port P]` `[--seed S]` `[--server lattice|etcd]` `[--groups G]` `[--insecure]`.
 ///
-/// The last line is `rounds N acknowledged N lost 0 doubled 0 longest-gap-ms X`, the one before it
-/// `stale 0`. Exit code 0: every promise was kept; 1: one was broken, or the cluster did not recover; 2:
-/// wrong usage.
+/// It starts a three-node cluster with mutual TLS under D, runs N rounds of the fault, and stops
+/// the cluster. If G is 2 or more, a control plane assigns that many Raft groups to the nodes.
+///
+/// The last output line is `rounds N acknowledged N lost 0 doubled 0 longest-gap-ms X`, and the
+/// line before it is `stale 0`. The exit code is 0 if all guarantees held, 1 if one was violated or
+/// the cluster did not recover, and 2 for wrong usage.
 public final class FailoverMain {
     private static final int NODES = 3;
     private static final int NAMESPACES = 77;
@@ -33,7 +35,9 @@ public final class FailoverMain {
 
     private FailoverMain() {}
 
-    /// @param basePort 0: any free ports
+    /// The parsed command-line options.
+    ///
+    /// @param basePort the first port, or 0 for any free ports
     private record Options(
             Fault fault,
             int rounds,
@@ -59,7 +63,7 @@ public final class FailoverMain {
                                     Groups.MOST));
             exit = 2;
         }
-        // Clients' threads of a failed run must not keep the process.
+        // Client threads left by a failed run must not keep the process alive.
         System.exit(exit);
     }
 

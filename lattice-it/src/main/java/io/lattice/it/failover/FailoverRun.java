@@ -19,7 +19,7 @@ final class FailoverRun {
     private final Consumer<String> progress;
     private final AtomicLong nextNumber = new AtomicLong();
 
-    /// Of the rounds of one call.
+    /// The violations found by the current call of `run`.
     private List<Violation> violations = new ArrayList<>();
 
     private long longestGapNanos;
@@ -27,9 +27,11 @@ final class FailoverRun {
     /// Whether a round was aborted. Its writes were not recorded, so no later round can be checked.
     private boolean brokenOff;
 
-    /// @param cluster ready, and holding nothing that this run has not written
-    /// @param tenants each has clients, and is judged alone
-    /// @param progress takes one line for each round
+    /// Creates a run.
+    ///
+    /// @param cluster a ready cluster that holds no data other than this run's writes
+    /// @param tenants the tenants, each with its own clients and checked separately
+    /// @param progress receives one line for each round
     FailoverRun(
             TestCluster cluster,
             List<ClusterTenant> tenants,
@@ -66,24 +68,25 @@ final class FailoverRun {
             return count(Violation.Kind.DOUBLED);
         }
 
-        /// Violations that are neither of those.
+        /// Returns the number of violations other than stale reads, lost writes and duplicated
+        /// writes.
         long others() {
             return violations.size() - stale() - lost() - doubled();
         }
 
-        /// The last line of a run.
+        /// Returns the last output line of a run.
         String summary() {
             return "rounds %d acknowledged %d lost %d doubled %d longest-gap-ms %d"
                     .formatted(rounds, acknowledged, lost(), doubled(), longestGapMs);
         }
     }
 
-    /// Whether a round broke off: no further one can be judged.
+    /// Returns whether a round was aborted, in which case no later round can be checked.
     boolean isBrokenOff() {
         return brokenOff;
     }
 
-    /// Plays rounds of a fault until there were `count` or one broke a promise.
+    /// Runs `count` rounds of a fault, stopping early at the first round with a violation.
     Result run(Fault fault, int count) {
         violations = new ArrayList<>();
         longestGapNanos = 0;
@@ -105,7 +108,9 @@ final class FailoverRun {
         return books.stream().mapToLong(Books::acknowledged).sum();
     }
 
-    /// @return what was done, and what the clients met
+    /// Runs one round.
+    ///
+    /// @return a description of the fault and the clients' results
     private String round(Fault fault) {
         if (brokenOff) {
             throw new IllegalStateException("an earlier round on this cluster broke off");

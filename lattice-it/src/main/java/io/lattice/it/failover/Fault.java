@@ -136,10 +136,11 @@ enum Fault {
         }
     };
 
-    /// With this status a node ends itself when going on could lose what was acknowledged.
+    /// The exit status of a node that stops because continuing could lose acknowledged writes.
     private static final int LOST_DISK_STATUS = 70;
 
-    /// A leader whose log isn't synced for 5 s hands over; the rest is an election and a slow machine.
+    /// A leader transfers leadership when its log is not synced for 5 s. The rest allows for an
+    /// election on a slow machine.
     private static final Duration HUNG_DISK_LIMIT = Duration.ofSeconds(15);
 
     /// Injects the fault, waits for it to take effect, and heals it.
@@ -147,12 +148,12 @@ enum Fault {
     /// @return a description of the fault and the affected nodes
     abstract String run(Round round);
 
-    /// Whether the servers have to run with [DiskFaults].
+    /// Returns whether the servers must run with [DiskFaults].
     boolean isOfDisks() {
         return this == FAIL_DISK || this == HANG_DISK;
     }
 
-    /// The script's name: kill-leader and so on.
+    /// Returns the script's name, such as kill-leader.
     String title() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -191,8 +192,8 @@ enum Fault {
             workloads.forEach(Workload::hurry);
         }
 
-        /// Lets a fault last: longer than the election timeout of every server under test, so that a new
-        /// leader stands while the old one does not know.
+        /// Keeps a fault active for longer than every tested server's election timeout, so that
+        /// another leader is elected without the old one knowing.
         void hold() {
             LockSupport.parkNanos(HOLD.toNanos());
         }

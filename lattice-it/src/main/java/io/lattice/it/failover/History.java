@@ -16,6 +16,8 @@ final class History {
     private long failedReads;
     private long end = Long.MAX_VALUE;
 
+    /// Records a write.
+    ///
     /// @param node the node that the write went to
     synchronized void add(String node, Write write) {
         writes.add(write);
@@ -49,7 +51,7 @@ final class History {
         return acknowledged;
     }
 
-    /// Acknowledgements that came through one node.
+    /// Returns the number of writes acknowledged through one node.
     synchronized long acknowledged(String node) {
         return acknowledgedByNode.getOrDefault(node, 0L);
     }
@@ -58,12 +60,13 @@ final class History {
         return writes.stream().filter(write -> write.outcome() == outcome).count();
     }
 
-    /// No client begins anything after this.
+    /// Marks the time after which no client starts an operation.
     synchronized void end() {
         end = System.nanoTime();
     }
 
-    /// The longest time, in nanoseconds, between two successive acknowledgements by anyone, while clients went on writing.
+    /// Returns the longest time, in nanoseconds, between two successive acknowledgements to any
+    /// client while the clients were writing.
     synchronized long longestGapNanos() {
         long[] times =
                 writes.stream()
@@ -79,7 +82,7 @@ final class History {
         return longest;
     }
 
-    /// The writes of one key, by their start.
+    /// Returns the writes of one key, ordered by start time.
     synchronized List<Write> writesOf(String key) {
         return writes.stream()
                 .filter(write -> write.key().equals(key))

@@ -94,7 +94,8 @@ final class JetcdClient implements PutClient {
                 });
     }
 
-    /// An acknowledgement without a revision is none that a server may give; what came is shown whole.
+    /// Converts a response to a result. A server must never acknowledge without a revision, so such
+    /// a response is printed in full.
     private static Result acknowledged(String key, PutResponse response) {
         long revision = response.getHeader().getRevision();
         if (revision < 1) {
@@ -161,7 +162,7 @@ final class JetcdClient implements PutClient {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 
-    /// An error without a word of the server's own is one of the connection.
+    /// Marks the connection as broken if the error does not come from the server.
     private void noteError(String error) {
         if (!error.contains("etcdserver: ")) {
             broken.set(true);

@@ -22,6 +22,8 @@ final class Ledger {
     private final Map<Long, Write> byRevision = new HashMap<>();
     private long acknowledged;
 
+    /// Creates an empty ledger.
+    ///
     /// @param startRevision the store's revision before the first write
     Ledger(long startRevision) {
         this.startRevision = startRevision;
@@ -60,7 +62,7 @@ final class Ledger {
         return found;
     }
 
-    /// Checks all that was ever entered.
+    /// Checks the store against all recorded writes.
     ///
     /// @param present all keys of the run at `revision`
     List<Violation> audit(Map<String, Entry> present, long revision) {

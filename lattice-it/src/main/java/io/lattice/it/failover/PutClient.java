@@ -1,6 +1,6 @@
 package io.lattice.it.failover;
 
-/// A client that can put. Used by one thread.
+/// A client that puts keys in a failover test. Only one thread may use it.
 interface PutClient extends AutoCloseable {
     /// Tries once, without any retry.
     Result put(String key, long number);
@@ -17,7 +17,8 @@ interface PutClient extends AutoCloseable {
             return new Result(Write.Outcome.ACKNOWLEDGED, revision, "");
         }
 
-        /// Judges an error by its text: only what says that nothing was sent or done is a failure.
+        /// Classifies an error by its text. It is a definite failure only if the text shows that
+        /// nothing was sent or applied.
         static Result error(String text) {
             boolean certain =
                     text.contains("etcdserver: too many requests")

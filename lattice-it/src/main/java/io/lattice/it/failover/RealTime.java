@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class RealTime {
     private RealTime() {}
 
-    /// What broke the order: writes whose revision is not above that of every write acknowledged before
-    /// they began, reads that are older than a write acknowledged or a read answered before they began.
+    /// Returns the ordering violations. A write's revision must exceed that of every write
+    /// acknowledged before it began. A read must not be older than any write or read that completed
+    /// before it began.
     static List<Violation> violations(History history) {
         List<Violation> found = new ArrayList<>();
         new Sweep(history, found::add).run();

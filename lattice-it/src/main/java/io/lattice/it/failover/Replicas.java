@@ -33,7 +33,7 @@ final class Replicas {
     /// The tenant's data at one revision, and any differences found between the nodes.
     record Content(long revision, Map<String, Ledger.Entry> entries, List<Violation> violations) {}
 
-    /// The store's current revision, read linearizably.
+    /// Returns the store's current revision, read linearizably.
     long revision() {
         return revision(0);
     }
@@ -62,8 +62,8 @@ final class Replicas {
             revision = Math.max(revision, revision(i));
         }
         for (int i = 0; i < cluster.size(); i++) {
-            // A node that has not applied the revision yet would answer that it is in the future;
-            // after this read it has.
+            // A node that has not applied the revision yet would reject it as a future revision.
+            // This read makes it catch up.
             var _ = revision(i);
         }
         List<Violation> violations = new ArrayList<>();

@@ -32,7 +32,7 @@ record Target(
         return "%s://%s:%d".formatted(tls == null ? "http" : "https", host, port);
     }
 
-    /// Whether the port takes connections now.
+    /// Returns whether the port accepts connections.
     boolean isListening() {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(host, port), CONNECT_LIMIT_MS);

@@ -22,7 +22,7 @@ record Violation(Kind kind, String what, List<String> evidence) {
         evidence = List.copyOf(evidence);
     }
 
-    /// The same, saying whose store shows it.
+    /// Returns a copy whose description names the tenant.
     Violation of(ClusterTenant tenant) {
         return new Violation(kind, "tenant %s: %s".formatted(tenant.title(), what), evidence);
     }

@@ -19,11 +19,11 @@ record Write(
 
     /// What the client knows about whether a write was applied.
     enum Outcome {
-        /// The server said that it is done.
+        /// The server confirmed the write.
         ACKNOWLEDGED,
-        /// Nothing was sent, or the server said that it was not done.
+        /// Nothing was sent, or the server reported that the write was not applied.
         FAILED,
-        /// It may have been done, or may yet be.
+        /// The write may have been applied, or may still be.
         AMBIGUOUS
     }
 

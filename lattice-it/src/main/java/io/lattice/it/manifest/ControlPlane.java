@@ -62,7 +62,7 @@ public record ControlPlane(TestCluster etcd) {
                         .formatted(group, identities));
     }
 
-    /// Puts a tenant whose watch streams end after so long without a watcher.
+    /// Puts a tenant whose watch streams end after `timeoutMs` without a watcher.
     public void putTenantWithIdleTimeout(String name, String group, long timeoutMs) {
         put(
                 "tenants/" + name,
