@@ -276,7 +276,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         }
         PrefixWatch open = watch;
         if (lastValues != null && !told && open != null && open.isOpen()) {
-            LOG.info("the watch of the control plane missed a change, and is opened anew");
+            LOG.info("the watch of the control plane missed a change, and is reopened");
             open.close();
         }
         lastValues = values;

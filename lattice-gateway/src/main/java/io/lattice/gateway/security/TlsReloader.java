@@ -147,7 +147,7 @@ public final class TlsReloader implements AutoCloseable {
                 TlsMaterial material = TlsMaterial.load(files);
                 use.swap(material);
                 LOG.info(
-                        "{}: loaded certificate {}, valid until {}",
+                        "{}: certificate {} taken up, valid until {}",
                         port,
                         files.chain(),
                         material.chain().getFirst().getNotAfter().toInstant());

@@ -121,7 +121,7 @@ public final class WatchRecorder implements AutoCloseable {
 
     /// Returns the responses for one watch ID, together with stream-wide notifications.
     public List<WatchResponse> toldOf(long id) {
-        return responses.stream()
+        return responses().stream()
                 .filter(r -> r.getWatchId() == id || (r.getWatchId() < 0 && !r.getCreated()))
                 .toList();
     }
