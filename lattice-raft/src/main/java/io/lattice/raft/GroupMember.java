@@ -49,11 +49,12 @@ import org.jspecify.annotations.Nullable;
 
 /// This process's member of one Raft group. It owns the member's files and components, and manages
 /// its life cycle: founding or joining the group, periodic checks, and leaving or closing. A
-/// [RaftHost] creates, ticks and closes it. The client-facing services use its [#handle()].
-/// Thread-safe.
+/// [RaftHost] creates it, calls [#tick] periodically, and closes it. The client-facing services use
+/// its [#handle()]. Thread-safe.
 ///
-/// All components exist before Ratis opens the group, and they learn from the [RaftView] when it
-/// has. Fatal errors are reported to the host, which does not resume normal operation afterwards.
+/// All components exist before Ratis opens the group, and the [RaftView] tells them whether the
+/// group is open. Fatal errors are reported to the host, which does not resume normal operation
+/// afterwards.
 public final class GroupMember {
     /// How often the agreed peer URLs are read. The node needs them before it can serve.
     private static final long PEER_URLS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);

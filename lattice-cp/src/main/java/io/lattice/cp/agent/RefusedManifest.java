@@ -4,7 +4,8 @@ import io.lattice.cp.document.Problem;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Describes why a node rejected the manifest documents in the control plane.
+/// Describes why a node rejected the manifest in the control plane. The manifest is the set of
+/// documents that describe the tenants and the Raft groups.
 ///
 /// @param revision the control plane's revision at which the documents were read
 /// @param problems all problems found; never empty

@@ -42,8 +42,8 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /// Implements etcd's Maintenance gRPC service (`etcdserverpb.Maintenance`): status, data hashes,
-/// alarms, defragmentation, snapshots, downgrade requests and leadership transfer. A method that is
-/// not implemented fails with `UNIMPLEMENTED` and the method's name.
+/// alarms, defragmentation, snapshots, downgrade requests and leadership transfer. Hashes, alarms,
+/// defragmentation and snapshots apply to the calling tenant's data.
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     /// The etcd release whose behaviour Lattice provides. Kubernetes uses this version to decide
     /// which features it may rely on.

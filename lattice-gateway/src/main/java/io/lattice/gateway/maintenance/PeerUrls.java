@@ -9,7 +9,8 @@ import java.util.List;
 
 /// Validates and orders the peer URLs that clients assign to members. As in etcd's
 /// `client/pkg/types/urls.go`, a URL has the scheme http or https, a host and a port, and no path.
-/// Unlike etcd, Lattice refuses Unix sockets, because Raft does not listen on them.
+/// Unlike etcd, Lattice refuses Unix sockets, because Raft does not listen on them. A new member's
+/// URLs are sorted, whereas an update puts the member's current address first.
 final class PeerUrls {
     private static final List<String> SCHEMES = List.of("http://", "https://");
 

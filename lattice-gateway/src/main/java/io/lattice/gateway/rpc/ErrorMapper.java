@@ -22,7 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Maps every kind of failure to the gRPC status that an etcd client expects. Clients match on both
-/// the code and the text. The texts come from etcd's `api/v3rpc/rpctypes/error.go`.
+/// the code and the text. The texts of errors that etcd also has come from its
+/// `api/v3rpc/rpctypes/error.go`. Lattice's own errors start with `lattice:`.
 public final class ErrorMapper {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorMapper.class);
 

@@ -13,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// A gRPC interceptor that refuses calls from clients that presented no TLS certificate. It only
-/// checks for presence, because the handshake has already verified any certificate.
+/// checks for presence, because the handshake has already verified any certificate. Plaintext calls
+/// are either all allowed or all refused, as configured.
 public final class CertificateRequired implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRequired.class);
     private static final Status MISSING =

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// An encoded `WatchResponse` that references the encoded bytes of its events instead of copying
-/// them, so that all streams can share those bytes. A frame can also be a packed message, which
-/// combines several responses into one transport write. Immutable.
+/// them, so that all streams can share those bytes. A frame can also combine several responses into
+/// one transport write ([PackedMessages]). The client still receives them as separate messages.
+/// Immutable.
 public final class WatchFrame {
     /// Field 11 of WatchResponse, length-delimited.
     private static final byte EVENTS_TAG = (byte) ((WatchResponse.EVENTS_FIELD_NUMBER << 3) | 2);

@@ -12,10 +12,11 @@ import java.util.concurrent.TimeUnit;
 /// with the next heartbeat, half an election timeout later. Until then, readers and watchers on the
 /// follower would see the state before the entry.
 ///
-/// A follower that forwarded a proposal in the entry learns of the commit from the response to that
-/// proposal. The other followers get a separate message. That message may be lost, and older nodes
-/// do not understand it. So when no further entry has followed for a while, Ratis is made to send a
-/// heartbeat to the followers that have not reported the commit index.
+/// An entry can combine proposals from several nodes. A follower that forwarded one of them learns
+/// of the commit from the response to that proposal. The other followers get a separate message.
+/// That message may be lost, and older nodes do not understand it. So when no further entry has
+/// followed for a while, Ratis is made to send a heartbeat to the followers that have not reported
+/// the commit index.
 ///
 /// Thread-safe. This class only enqueues messages and wakes appenders, on the calling thread or on
 /// the timer thread.

@@ -21,15 +21,16 @@ import org.apache.ratis.util.ProtoUtils;
 /// leader counts it towards a quorum. It must not claim less, because the leader may be waiting for
 /// just that acknowledgement. Two cases need correction:
 ///
-/// - A vote that is granted while entries are being appended ignores those entries ([VotesGiven]).
-///   So once the entries are in the log, this node checks that it still follows their leader, and
-///   only then acknowledges them.
+/// - While this node is appending entries, Ratis may vote for a candidate that lacks them
+///   ([VotesGiven]). If a vote request overlapped the append, this node therefore acknowledges the
+///   entries only after checking that it still follows their leader.
 /// - Ratis' response to a heartbeat does not report what is in the log. If a broken connection
 ///   loses the response to the leader's last entry, the leader would have to learn it from the
-///   response to the next entry. But there is no next entry until the last one is committed, and
-///   that may need this follower. So the response to a heartbeat acknowledges the heartbeat's
-///   previous log index. This is skipped while entries are being appended: they may replace other
-///   entries, and Ratis records late that the replaced ones are no longer on disk.
+///   response to the next entry. But a Lattice leader keeps only one entry in flight, and
+///   committing that entry may need this follower. So the response to a heartbeat acknowledges the
+///   heartbeat's previous log index. This is skipped while entries are being appended: they may
+///   replace other entries, and for a while Ratis' flush index still counts the replaced ones as
+///   being on disk.
 ///
 /// Thread-safe.
 final class Confirmations {

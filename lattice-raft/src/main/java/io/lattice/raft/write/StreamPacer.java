@@ -2,27 +2,29 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// Decides how long a leader delays its next log entry to collect the commands of a stream. A
-/// stream is an open-loop workload: many writers send commands independently of earlier responses.
+/// Decides how long a leader delays its next log entry to collect the commands of a stream. Here, a
+/// stream is not a gRPC stream but an open-loop workload: many writers send commands independently
+/// of earlier responses.
 ///
 /// [BatchPacer] waits only for closed-loop clients, which send their next command after a response,
 /// and would never wait for a stream. Whenever an entry completes, a few commands of the stream
-/// would be queued and get their own entry, at the CPU cost of an entry with fifty.
+/// would be queued and get their own entry, which costs about as much CPU time as an entry with
+/// fifty commands.
 ///
 /// The two workloads differ in their early commands, which arrive while the node has a batch of the
 /// same tenant in flight. Closed-loop writers that all share that batch send none, whereas a stream
-/// sends as many then as at any other time. Each node counts its early commands and forwards the
-/// count with its batch.
+/// keeps sending at its usual rate. Each node counts its early commands and forwards the count with
+/// its batch.
 ///
 /// The workload is a stream if the fraction of early commands is at least half the fraction of time
 /// in which entries are in flight. The threshold of one half separates the cases well. Closed-loop
-/// writers produce no early commands, unless they alternate in two batches. In that case half or
-/// all of their commands are early, and a wait merges the two batches.
+/// writers produce no early commands, unless they have split into two sets whose batches take
+/// turns. In that case half or all of their commands are early, and a wait merges the two batches.
 ///
 /// If the workload is a stream and waiting is expected to collect more commands, the next entry
-/// waits twice as long as an entry takes. Followers are asked to wait for three quarters of that
-/// time, so that their forwarded proposals still arrive in time. A large batch is sent immediately,
-/// because enough commands share its fixed cost.
+/// waits twice the average time from submitting an entry to applying it. Followers are asked to
+/// wait for three quarters of that time, so that their forwarded proposals still arrive in time. A
+/// large batch is sent immediately, because enough commands share its fixed cost.
 ///
 /// Not thread-safe: the owner must synchronize access.
 final class StreamPacer {

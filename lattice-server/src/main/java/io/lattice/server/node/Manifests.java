@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Owns the source of this node's manifest, the description of the tenants and of the nodes that
-/// host each Raft group. The source is the configuration in standalone mode, and the control plane
-/// otherwise. An instance is opened and closed once.
+/// host each Raft group. In standalone mode, the manifest comes from the configuration, but the
+/// member list agreed through Raft replaces the configured one after the first membership change.
+/// Otherwise it comes from the control plane. An instance is opened and closed once.
 final class Manifests implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Manifests.class);
     private static final Duration REMINDER = Duration.ofSeconds(10);

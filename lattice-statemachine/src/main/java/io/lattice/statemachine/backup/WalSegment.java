@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the records of one file of etcd's write-ahead log, and verifies their checksums.
 ///
-/// A frame consists of a length (8 bytes, little-endian), a `walpb.Record`, and padding to a
-/// multiple of 8 bytes. The highest byte of the length holds the size of the padding. A length of 0
-/// marks the start of the unused rest of the file. The CRC-32C of each record covers the data of
-/// all records so far, and a file's first record carries that checksum over from the previous file.
+/// The file is a sequence of frames. Each consists of a length (8 bytes, little-endian), a
+/// `walpb.Record`, and padding to a multiple of 8 bytes. The highest byte of the length holds the
+/// size of the padding. A length of 0 marks the start of the unused rest of the file. The CRC-32C
+/// of each record covers the data of all records so far, and a file's first record carries that
+/// checksum over from the previous file.
 final class WalSegment implements AutoCloseable {
     // The fields of walpb.Record, and the type of a record that only holds a checksum.
     private static final int TYPE = 1;

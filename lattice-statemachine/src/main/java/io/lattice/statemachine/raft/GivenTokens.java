@@ -2,12 +2,12 @@ package io.lattice.statemachine.raft;
 
 import io.lattice.statemachine.auth.TokenListener;
 
-/// Forwards auth token events from applied log entries to a replaceable listener.
+/// Notifies a replaceable listener when applied log entries issue or revoke auth tokens.
 ///
 /// It drops tokens issued by entries that were already in the log when the process started. Those
 /// tokens are treated as invalid, because it is unknown how long they have been idle.
 ///
-/// Only the apply thread may call its methods, except [#tell].
+/// Only the apply thread may call its methods, except [#tell], which sets the listener.
 final class GivenTokens implements TokenListener {
     private final long heldBefore;
     private volatile TokenListener listener = NONE;

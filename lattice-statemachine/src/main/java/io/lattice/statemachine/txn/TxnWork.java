@@ -15,11 +15,13 @@ import io.lattice.statemachine.storage.KeyCodec;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Estimates the work of applying a transaction, before it reaches the log. One unit is one scanned
-/// key or one KiB read, which takes about half a microsecond. Both branches count, since the state
-/// may change before the transaction is applied.
+/// Estimates the work of applying a transaction, so that the gateway can delay or refuse an
+/// expensive one before it reaches the log. One unit is one scanned key or one KiB read, which
+/// takes about half a microsecond. Both branches count, since the state may change before the
+/// transaction is applied.
 ///
-/// Applying never depends on an estimate. Used by one thread at a time.
+/// The estimate has no effect on the result of applying the transaction. An instance is used by one
+/// thread at a time.
 public final class TxnWork {
     private static final int BYTES_PER_UNIT = 1 << 10;
     private static final int LOOKUP_UNITS = 4;
