@@ -1,6 +1,5 @@
 package io.lattice.raft;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.raft.member.GroupSettings.PeerAddress;
@@ -9,6 +8,7 @@ import io.lattice.raft.write.Durability;
 import io.lattice.statemachine.storage.FileTrees;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;

@@ -177,7 +177,9 @@ public final class CorruptionCheck implements AutoCloseable {
                 compare(tenant);
             } catch (ExecutionException | RejectedExecutionException e) {
                 if (e.getCause() instanceof StoreUnavailableException) {
-                    LOG.debug("not comparing: a snapshot is being installed, or the node is stopping", e);
+                    LOG.debug(
+                            "not comparing: a snapshot is being installed, or the node is stopping",
+                            e);
                 } else {
                     LOG.warn("tenant {} can't be compared, it is tried again", tenant.name(), e);
                     giveUpLeadershipIfDamaged(e);

@@ -1,6 +1,5 @@
 package io.lattice.it.controlplane;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Launcher;
@@ -11,6 +10,7 @@ import io.lattice.it.cluster.Tools;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

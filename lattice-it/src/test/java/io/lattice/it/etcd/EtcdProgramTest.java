@@ -30,6 +30,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// `etcd` of the distribution and the real one, given the same options.
@@ -102,6 +103,7 @@ class EtcdProgramTest {
     }
 
     @Test
+    @Tag("faults")
     void membersWithCertificatesOfTheirOwnFormACluster() {
         List<Integer> ports = IntStream.range(0, 4).mapToObj(_ -> Ports.free()).toList();
         String cluster =

@@ -1,6 +1,5 @@
 package io.lattice.it.failover;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -8,6 +7,7 @@ import io.lattice.it.Clusters;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.PutRequest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 

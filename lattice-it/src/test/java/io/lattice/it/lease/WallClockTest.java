@@ -1,6 +1,5 @@
 package io.lattice.it.lease;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -11,6 +10,7 @@ import io.lattice.it.cluster.WallClock;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 

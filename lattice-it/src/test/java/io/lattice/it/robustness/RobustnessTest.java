@@ -1,6 +1,5 @@
 package io.lattice.it.robustness;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Launcher;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A few rounds of `scripts/robustness`, with other faults each day. Its command plays them again.

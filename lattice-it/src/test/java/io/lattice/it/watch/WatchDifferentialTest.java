@@ -1,6 +1,5 @@
 package io.lattice.it.watch;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -31,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -83,6 +83,7 @@ class WatchDifferentialTest {
     private int notified;
 
     @Test
+    @Tag("faults")
     void watchersOfOneNodeAreToldWhatEtcdTells() {
         run(1);
     }

@@ -280,7 +280,9 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
                 "Bytes of requests.",
                 receivedBytes.sum());
         families.counter(
-                "etcd_network_client_grpc_sent_bytes_total", "Bytes of responses.", sentBytes.sum());
+                "etcd_network_client_grpc_sent_bytes_total",
+                "Bytes of responses.",
+                sentBytes.sum());
         collectAdapter(families);
     }
 

@@ -1,6 +1,5 @@
 package io.lattice.statemachine.lease;
 
-import org.junit.jupiter.api.Tag;
 import static io.lattice.statemachine.lease.LeaseStore.grant;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,6 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;

@@ -1,6 +1,5 @@
 package io.lattice.statemachine.lease;
 
-import org.junit.jupiter.api.Tag;
 import static io.lattice.statemachine.lease.LeaseStore.grant;
 import static io.lattice.statemachine.lease.LeaseStore.putCommand;
 import static io.lattice.statemachine.lease.LeaseStore.revoke;
@@ -14,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;

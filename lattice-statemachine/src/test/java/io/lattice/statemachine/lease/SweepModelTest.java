@@ -1,6 +1,5 @@
 package io.lattice.statemachine.lease;
 
-import org.junit.jupiter.api.Tag;
 import static io.lattice.statemachine.lease.LeaseStore.grant;
 import static io.lattice.statemachine.lease.LeaseStore.renew;
 import static io.lattice.statemachine.lease.LeaseStore.revoke;
@@ -38,6 +37,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
