@@ -3,8 +3,10 @@ package io.lattice.server.cli;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Checks the use of `lib/lattice.aot`, the cache of loaded classes and method profiles. The Java
-/// runtime ignores a cache that doesn't fit its options or jars, and only starts more slowly.
+/// Logs a warning at startup if the JVM was offered its ahead-of-time cache, `lib/lattice.aot`, but
+/// does not use it. The cache holds loaded classes and method profiles, which speed up the start.
+/// The JVM ignores a cache that does not match its options or jars, and the only symptom is a
+/// slower start.
 final class ClassCacheCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ClassCacheCheck.class);
 

@@ -28,9 +28,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// Implements `lattice cp apply FILE…`, which updates the control plane's manifest (the description
-/// of tenants and Raft groups) from files. It shows the differences and applies them in one
-/// transaction.
+/// Implements `lattice cp apply FILE…`, which updates the manifest (the description of tenants and
+/// Raft groups) from files. The control plane is a separate etcd or Lattice cluster that stores the
+/// manifest.
+///
+/// The command shows the differences and asks for confirmation, unless `--yes` is given. With
+/// `--dry-run` it only shows them. It applies them in one transaction, which fails if the manifest
+/// has changed since it was read. Tenants and groups that the files omit are deleted only with
+/// `--prune`.
 @Command(
         name = "apply",
         description = {

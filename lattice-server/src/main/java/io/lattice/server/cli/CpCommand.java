@@ -6,7 +6,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// Implements `lattice cp`, the parent of the commands that manage the control plane's manifest
-/// (the description of tenants and Raft groups).
+/// (the description of tenants and Raft groups). The control plane is a separate etcd or Lattice
+/// cluster that stores the manifest.
 @Command(
         name = "cp",
         description = {

@@ -24,8 +24,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/// The command-line options with which the `lattice cp` commands connect to the control plane. They
-/// name either a node's configuration file, or endpoints and TLS files in the style of etcdctl.
+/// The command-line options with which the `lattice cp` commands connect to the control plane, the
+/// separate cluster that stores the description of tenants and Raft groups. They name either a
+/// node's configuration file, or endpoints and TLS files in the style of etcdctl.
 final class CpConnection {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 

@@ -14,7 +14,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /// Implements `lattice cp show`, which prints the control plane's current manifest (the description
-/// of tenants and Raft groups).
+/// of tenants and Raft groups). The control plane is the separate cluster that stores the manifest.
+/// If the manifest is invalid, the command prints its raw documents and their problems, and exits
+/// with status 1.
 @Command(
         name = "show",
         description =

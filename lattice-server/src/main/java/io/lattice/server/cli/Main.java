@@ -20,7 +20,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/// The entry point of the program `lattice`.
+/// The entry point of the program `lattice`. It dispatches to the subcommands. If the first
+/// argument is `etcd`, [EtcdCommand] interprets the remaining arguments as etcd's options instead.
 @Command(
         name = "lattice",
         description = "An etcd v3 compatible, Raft-replicated key-value store.",

@@ -16,7 +16,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// Implements `lattice migrate --from URL,… --to URL,…`, which copies the keys and leases of a live
-/// cluster into another cluster and keeps them synchronized.
+/// cluster into another cluster and keeps them synchronized. It runs until it is stopped or fails.
+/// With `--once` it exits when the target has caught up.
 @Command(
         name = "migrate",
         sortOptions = false,

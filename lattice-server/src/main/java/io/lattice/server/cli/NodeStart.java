@@ -17,11 +17,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs `lattice start` once its arguments are known: sets up logging, forces a new cluster if
-/// requested, and runs the node.
+/// Runs a node for `lattice start` or the `etcd`-compatible program once the arguments are known.
+/// It sets up logging, makes the node the only voter if `--force-new-cluster` was given, and passes
+/// control to [NodeRunner].
 ///
-/// This class also recognizes `lattice start --config FILE`, the form that services and containers
-/// use, without picocli. Loading that parser takes a fifth of the CPU time of a start.
+/// This class also recognizes the exact form `lattice start --config FILE`, which services and
+/// containers use, without the command-line parser picocli. Loading picocli takes a fifth of the
+/// CPU time of a start. Any other form of `lattice start` goes through picocli.
 final class NodeStart {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStart.class);
 

@@ -15,8 +15,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /// The etcdutl-compatible options of `snapshot restore` that describe the restored cluster, such as
-/// `--name` and `--initial-cluster`. Like etcd, `bin/etcd` starts with the members given here,
-/// regardless of its own options. `lattice start` takes the members from its configuration instead.
+/// `--name` and `--initial-cluster`. If `--initial-cluster` is given, the member list is saved with
+/// the restored data. Like etcd, Lattice's `etcd`-compatible program `bin/etcd` then starts with
+/// those members, regardless of its own options. `lattice start` takes the members from its
+/// configuration instead.
 final class RestoredMemberOptions {
     private static final String IN_CONFIGURATION = " (for bin/etcd; lattice start has ";
 

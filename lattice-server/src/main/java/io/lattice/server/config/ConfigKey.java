@@ -2,7 +2,8 @@ package io.lattice.server.config;
 
 import org.jspecify.annotations.Nullable;
 
-/// One key of the configuration.
+/// The definition of one key of a node's configuration: its name, value type and default. It does
+/// not hold the configured value.
 ///
 /// @param name the dotted name, such as `listeners.grpc.bind`
 /// @param defaultValue the value when the key is absent; null if there is none, because the key is

@@ -20,8 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Defines every configuration key with its type, range and default. The loader, the configuration
-/// records and the test of `config/lattice.toml` all share this table.
+/// Defines the configuration keys with their types, ranges and defaults. The keys of an individual
+/// tenant's table are in [TenantKeys] instead, and the keys of resource limits are included from
+/// [LimitKeys]. The loader, the configuration records and the test of `config/lattice.toml` all
+/// share this table.
 final class ConfigKeys {
     private static final long KIB = 1024;
     private static final long MIB = 1024 * KIB;

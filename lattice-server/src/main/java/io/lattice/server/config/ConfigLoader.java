@@ -32,8 +32,10 @@ import org.tomlj.TomlPosition;
 import org.tomlj.TomlTable;
 
 /// Loads a [LatticeConfig] from a TOML file, environment variables and command-line overrides, in
-/// increasing order of precedence. It reports all problems at once. It reads the configuration file
-/// and the TLS files, writes nothing, and does not inspect the contents of the data directories.
+/// increasing order of precedence. It reports all problems at once, except that an unreadable file
+/// or TOML syntax errors end the loading before any key is checked. It reads the configuration file
+/// and the TLS and JWT key files, writes nothing, and does not inspect the contents of the data
+/// directories.
 public final class ConfigLoader {
     private static final String ENVIRONMENT_PREFIX = "LATTICE_";
 

@@ -8,7 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Defines the configuration keys of each [Limit], and reads their values.
+/// Defines the configuration keys of each [Limit], and reads their values. A limit caps a resource
+/// that a node holds for clients, such as watchers or leases. Each limit has a key in three
+/// sections: `limits` for the whole node, `tenants` for each tenant, and `tenants.tenant.NAME` for
+/// one tenant.
 final class LimitKeys {
     private LimitKeys() {}
 

@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The amount of history that automatic compaction retains, in etcd's notation. It is either a
-/// plain number, which means hours or revisions depending on the mode, or a duration such as
-/// `1h30m`.
+/// plain number, which means hours or revisions depending on whether the compaction [Mode] is
+/// periodic or revision, or a duration such as `1h30m`. Zero disables automatic compaction. Any
+/// other duration is valid only in periodic mode.
 ///
 /// @param number the plain number; null if the value is a duration
 /// @param time the duration; null if the value is a plain number

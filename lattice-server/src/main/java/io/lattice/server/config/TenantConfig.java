@@ -6,8 +6,10 @@ import io.lattice.cp.policy.QuotaPolicy;
 import java.util.List;
 import java.util.Objects;
 
-/// The settings of one tenant in a cluster without a control plane. They come from the section
-/// `tenants.tenant.NAME`, with defaults from the sections `tenants` and `limits`. Immutable.
+/// The settings of one tenant in a cluster without a control plane (a separate cluster that would
+/// define the tenants). A tenant is a set of clients with its own keys and quotas. They come from
+/// the section `tenants.tenant.NAME`, with defaults from the sections `tenants` and `limits`.
+/// Immutable.
 ///
 /// @param identities the common names and subject alternative names of the client certificates that
 ///     may use the tenant

@@ -3,8 +3,9 @@
 /// environment and the command line, or reports all problems at once. `config/lattice.toml`
 /// documents all keys.
 ///
-/// Loading runs on the startup thread before any other component exists. It reads the configuration
-/// and TLS files, writes nothing, and opens no socket. The records may be read from any thread.
+/// Loading runs on the startup thread before any other component exists. It reads the
+/// configuration, TLS and JWT key files, writes nothing, and opens no socket. The records may be
+/// read from any thread.
 @NullMarked
 package io.lattice.server.config;
 

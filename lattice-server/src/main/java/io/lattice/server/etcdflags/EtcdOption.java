@@ -1,6 +1,7 @@
 package io.lattice.server.etcdflags;
 
-/// The definition of one of etcd's command-line options, and how Lattice treats it.
+/// The definition of one of etcd's command-line options, and how Lattice treats it. Lattice needs
+/// these definitions so that it can be started with an etcd command line.
 ///
 /// @param name the name without the leading dashes
 /// @param standard the default value, in canonical form

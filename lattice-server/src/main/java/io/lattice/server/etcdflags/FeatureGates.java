@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Set;
 
 /// The parsed value of etcd's `--feature-gates` option, which toggles experimental features. All
-/// known gates are accepted, but only `InitialCorruptCheck` has an effect.
+/// known gates are accepted, but only `InitialCorruptCheck` has an effect. An unknown gate is an
+/// error.
 ///
 /// @param checksAtStart whether a node compares its data with its peers before it serves
 record FeatureGates(boolean checksAtStart) {

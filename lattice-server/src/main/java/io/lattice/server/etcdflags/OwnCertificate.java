@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A self-generated certificate for `--auto-tls` or `--peer-auto-tls`. No trusted CA signs it, so
 /// it encrypts connections but does not authenticate the member. As in etcd, it is stored in the
-/// data directory and reused on later starts.
+/// data directory and reused on later starts. It is generated again if the stored files are
+/// unusable.
 ///
 /// @param made the outermost directory created for the certificate; null if it already existed
 /// @param folder the directory that holds the certificate

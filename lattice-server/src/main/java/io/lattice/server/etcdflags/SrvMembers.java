@@ -9,9 +9,11 @@ import java.util.Map;
 import java.util.function.Function;
 import javax.naming.NamingException;
 
-/// The cluster members that `--discovery-srv` finds in DNS SRV records. Each member is named after
-/// its host. An etcd member initially knows only its own name, but Lattice nodes identify each
-/// other by name, so all nodes must derive the same names.
+/// The cluster members that `--discovery-srv` finds in DNS SRV records. The records contain no
+/// member names, and `--name` gives a node only its own. Lattice nodes identify each other by name,
+/// so every node derives the same names from the records. It uses the first of these forms that is
+/// unique for all members: the first label of the host name, the full host name, or the host name
+/// and port.
 ///
 /// @param members the peer URLs by member name
 record SrvMembers(Map<String, MemberUrl> members) {

@@ -11,8 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// Streams all changes of a cluster from a given revision onwards, using a watch on all keys. If a
-/// node fails, the watch resumes on another endpoint. Confined to one thread.
+/// Streams all key changes of a migration's source cluster from a given revision onwards, using a
+/// watch on all keys. If a node fails, the watch resumes on the next endpoint. The stream fails if
+/// the next revision has been compacted. Confined to one thread.
 final class Changes implements AutoCloseable {
     private static final long QUIET_SECONDS = 1;
 

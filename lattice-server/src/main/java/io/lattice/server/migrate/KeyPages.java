@@ -9,8 +9,10 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// Iterates over all keys of a cluster in key order, fetching one page per range request. Confined
-/// to one thread.
+/// Iterates over all keys of a cluster in key order, fetching one page per range request. A
+/// migration uses it to compare two clusters without holding all keys in memory. All pages are read
+/// at the given revision. With revision 0, each page is read at the latest revision instead.
+/// Confined to one thread.
 final class KeyPages {
     private static final int PAGE_BYTES = 4 << 20;
     private static final int PAGE_KEYS_FIRST = 16;

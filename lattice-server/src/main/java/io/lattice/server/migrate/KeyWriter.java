@@ -22,9 +22,12 @@ import org.jspecify.annotations.Nullable;
 /// Writes migrated keys to the target cluster, batching several changes into each transaction.
 ///
 /// Each transaction also updates a marker key. Its value names the source cluster, the migration
-/// run and the transaction's sequence number. Comparing that value makes a retried transaction
-/// apply only once. A key with a revision between two marker updates shows that another client has
-/// written. The target is then considered in use, and the migration stops.
+/// run and the transaction's sequence number. A transaction succeeds only if the marker still has
+/// the previous value, so a retried transaction applies only once.
+///
+/// The marker also reveals other writers. If a key was put at a revision between two marker
+/// updates, another client must have put it. The target is then considered in use, and the
+/// migration stops. Deletions by others are not detected, because lease expiry also deletes keys.
 ///
 /// Confined to one thread.
 final class KeyWriter {

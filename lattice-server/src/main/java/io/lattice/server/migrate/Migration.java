@@ -19,8 +19,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Copies the keys and leases of a live source cluster into a target cluster, and then keeps the
-/// target synchronized. It compares the clusters first and writes only the differences, so it can
-/// be interrupted and restarted at any time. Confined to one thread.
+/// target synchronized, unless a single pass was requested. Revisions, key history, users and roles
+/// are not copied.
+///
+/// It compares the clusters first and writes only the differences, so it can be interrupted and
+/// restarted at any time. Unless it is asked to overwrite the target, it refuses to start if other
+/// clients have put keys there. Confined to one thread.
 public final class Migration implements AutoCloseable {
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();

@@ -20,10 +20,12 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Supplies the manifest (the description of the tenants and Raft groups) of a cluster without a
-/// control plane. The manifest starts out as the one derived from the configuration. Once the
-/// membership has been changed at run time, the member list that the cluster agreed on through Raft
-/// replaces the configured one.
+/// Supplies the manifest (the description of the tenants and Raft groups) of a cluster in
+/// standalone mode, that is, without a separate control plane cluster that stores the manifest. The
+/// manifest starts out as the one derived from the configuration. Once the membership has been
+/// changed at run time, the member list that the cluster agreed on through Raft replaces the
+/// configured one. The tenants always come from the configuration. The agreed list is saved in a
+/// [MembersFile] for the next start.
 ///
 /// Any thread may read the manifest. Only one thread updates it.
 final class AgreedManifest implements ManifestSource {

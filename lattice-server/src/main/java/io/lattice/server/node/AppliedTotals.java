@@ -5,8 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// Accumulates the operation counts that the node's Raft groups have applied since the node
-/// started. The totals never decrease, even though a store's own counts restart when its group
+/// Accumulates the numbers of puts, deletions and transactions that the node's Raft groups have
+/// applied since the node started. The totals are exported as Prometheus counters, so they must
+/// never decrease. This class ensures that, even though a store's own counts restart when its group
 /// installs a snapshot, and a group may leave the node. Thread-safe.
 final class AppliedTotals {
     private final Map<String, Operations> newest = new HashMap<>();

@@ -17,10 +17,11 @@ import org.slf4j.LoggerFactory;
 /// write acknowledged earlier. If the node served sooner, clients would wait here for requests that
 /// other nodes could serve immediately.
 ///
-/// If the group stays leaderless for several seconds, no other node can serve better. The group
-/// then becomes ready once this node has applied every entry that it knows to be committed.
-/// Serializable reads are therefore served without a quorum, and never return older data than
-/// before the node stopped.
+/// A read index request cannot complete without a leader. If this node knows no leader for four
+/// seconds or four maximum election timeouts, whichever is longer, it stops waiting for that
+/// request. The group then becomes ready once this node has applied every entry that it knows to be
+/// committed. Serializable reads are therefore served without a quorum, and never return older data
+/// than before the node stopped.
 ///
 /// Thread-safe. Polls on a scheduler that all groups share.
 final class GroupReadiness {

@@ -51,8 +51,9 @@ import org.slf4j.LoggerFactory;
 
 /// One Raft group running on this node. It bundles the local Raft member, the group's background
 /// tasks (such as lease expiry, automatic compaction and corruption checks), and the etcd gRPC
-/// services for the tenants stored in the group. To those tenants the group looks like a complete
-/// etcd cluster. An instance is started and stopped once.
+/// services for the tenants stored in the group. A node can host several groups, and a group can
+/// store several tenants. A tenant is a set of clients with its own keys and revisions, to which
+/// the group looks like a complete etcd cluster. An instance is started and stopped once.
 final class HostedGroup {
     private static final Logger LOG = LoggerFactory.getLogger(HostedGroup.class);
 

@@ -33,18 +33,21 @@ import org.slf4j.LoggerFactory;
 /// description of the tenants and of the nodes that host each group).
 ///
 /// At startup the node opens its groups and waits for them to be [ready][GroupReadiness] before it
-/// serves clients. It stops waiting for a slow group after a timeout if another group is ready.
-/// Groups that a later manifest assigns to the node are opened while it serves.
+/// serves clients. Every ten seconds it checks whether at least one group is ready, and if so stops
+/// waiting for the others. Groups that a later manifest assigns to the node are opened while it
+/// serves.
 ///
 /// When a later manifest assigns a group only to other nodes, this node stops serving the group
 /// immediately. It leaves the group once the leader confirms that its removal is final, and then
-/// moves the group's files aside. A node that restarts while leaving a group reopens the group
-/// without serving it, because it may still be a voter. If only this node's role changes, the group
-/// stays open and is served throughout. A group that disappears from the manifest stays on the
-/// node.
+/// moves the group's files aside. In standalone mode (one group and no external control plane), the
+/// removed node stops instead and leaves its files in place. A node that restarts while leaving a
+/// group reopens the group without serving it, because it may still be a voter. If only this node's
+/// role (voter or non-voting replica) changes, the group stays open and is served throughout. A
+/// group that disappears from the manifest stays on the node.
 ///
 /// Leaders change the membership to match the manifest only while the manifest is fresh, because an
-/// outdated one might name fewer members.
+/// outdated one might name fewer members. Fresh means recently confirmed by the control plane, the
+/// separate cluster that stores the manifest. In standalone mode the manifest is always fresh.
 ///
 /// Thread-safe. Opened by one thread and closed once.
 final class HostedGroups {

@@ -14,7 +14,9 @@ import org.slf4j.LoggerFactory;
 
 /// Discovers the name of the cluster that a node is joining, by asking the existing members.
 /// Lattice nodes need the name to talk to each other, but etcd does not require the operator of a
-/// joining member to supply it.
+/// joining member to supply it. The `etcd`-compatible program therefore uses this class when a node
+/// without data joins an existing cluster. If the cluster already knows the node's id, the node
+/// also gets a distinct id, with a suffix derived from its Raft address.
 public final class JoinedCluster {
     private static final Logger LOG = LoggerFactory.getLogger(JoinedCluster.class);
 

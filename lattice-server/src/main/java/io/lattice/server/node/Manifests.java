@@ -22,7 +22,9 @@ import org.slf4j.LoggerFactory;
 /// Owns the source of this node's manifest, the description of the tenants and of the nodes that
 /// host each Raft group. In standalone mode, the manifest comes from the configuration, but the
 /// member list agreed through Raft replaces the configured one after the first membership change.
-/// Otherwise it comes from the control plane. An instance is opened and closed once.
+/// Otherwise the manifest comes from the control plane, a separate etcd or Lattice cluster that
+/// stores it. In that mode, opening blocks until a manifest is available, either from the control
+/// plane or from the copy on this node's disk. An instance is opened and closed once.
 final class Manifests implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Manifests.class);
     private static final Duration REMINDER = Duration.ofSeconds(10);

@@ -14,9 +14,10 @@ import java.util.Properties;
 import java.util.TreeSet;
 
 /// Reads and writes the file `MEMBERS` in the data directory, which records the cluster's members
-/// as this node last knew them. The node uses the file to find its peers at startup. The
-/// authoritative member list is in the replicated state, which becomes readable only later. Not
-/// thread-safe.
+/// as this node last knew them. It is used only in standalone mode, where no external control plane
+/// defines the members. The node uses the file to find its peers at startup. The authoritative
+/// member list is in the replicated state, which becomes readable only after the Raft group has
+/// been opened. Not thread-safe.
 record MembersFile(Path directory) {
     private static final String NAME = "MEMBERS";
 

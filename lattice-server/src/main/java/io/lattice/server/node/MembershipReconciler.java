@@ -9,9 +9,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Changes a Raft group's membership, on the leader, to match the members and addresses in the
-/// manifest (the description of the desired groups). It does nothing unless the manifest is fresh,
-/// because an outdated one might name fewer members.
+/// Changes a Raft group's membership, on the leader, to match the manifest (the description of the
+/// desired groups). It does nothing unless the manifest is fresh, because an outdated one might
+/// name fewer members. Fresh means recently confirmed by the control plane, the separate cluster
+/// that stores the manifest.
+///
+/// Without a control plane, the manifest is always fresh, but the membership follows it only once
+/// its member list has been agreed through Raft, for example after `etcdctl member add`. Members'
+/// addresses are then updated too. Before that, editing the configured peers changes no membership,
+/// and only a single-node cluster takes a changed address from its configuration.
 ///
 /// @param agreed the same manifest, if the cluster itself may change its members; null with a
 ///     control plane

@@ -9,7 +9,8 @@ import java.io.IOException;
 import java.util.List;
 
 /// Implements `lattice start --force-new-cluster`: makes this node the only voter of its Raft
-/// groups before the node starts.
+/// groups before the node starts. Like etcd's option of that name, it recovers a cluster that has
+/// permanently lost its quorum, using this node's data.
 public final class NewCluster {
     private NewCluster() {}
 

@@ -20,7 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Reports this node's state to the health endpoints: leadership, alarms, readiness, and whether
-/// reads succeed. Thread-safe.
+/// reads succeed. Leadership and reads are reported as healthy only if they are healthy in every
+/// Raft group that the node serves. Alarms and corruption are reported only for the default tenant.
+/// Thread-safe.
 final class NodeStatus implements NodeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStatus.class);
 

@@ -7,7 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a poll with a fixed pause between runs, from [#start] until [#stop]. Thread-safe.
+/// Runs a background task repeatedly on a scheduler, with a fixed pause before each run, from
+/// [#start] until [#stop]. If a run throws, the failure goes to a callback and later runs still
+/// take place. Stopping does not interrupt a run in progress, and a failure of that run is ignored.
+/// Thread-safe.
 final class PeriodicTask {
     private final ScheduledExecutorService scheduler;
     private final Duration pause;

@@ -20,7 +20,9 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /// The assignment of this node to one Raft group, taken from the manifest (the description of the
-/// tenants and of the nodes that host each group).
+/// tenants and of the nodes that host each group). A placement can also stand for a group that the
+/// manifest no longer assigns to this node, but whose data the node still has. The node opens such
+/// a group only in order to leave it.
 ///
 /// @param group the group's name in the manifest
 /// @param members the group's members according to the manifest

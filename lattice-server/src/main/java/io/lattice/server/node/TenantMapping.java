@@ -11,7 +11,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /// Converts the tenant settings of the configuration into the types of the manifest, the
-/// description of a cluster's tenants and Raft groups.
+/// description of a cluster's tenants and Raft groups. In standalone mode the settings become the
+/// whole manifest. If an external control plane supplies the manifest, they become only the
+/// defaults for its tenants.
 final class TenantMapping {
     private TenantMapping() {}
 

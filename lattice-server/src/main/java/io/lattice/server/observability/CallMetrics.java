@@ -30,7 +30,8 @@ import java.util.stream.Stream;
 /// updates.
 ///
 /// The set of methods is fixed at startup, so clients cannot create metric labels by inventing
-/// method names.
+/// method names. Durations are not recorded for calls that may stay open indefinitely, such as
+/// Watch, LeaseKeepAlive, Lock and Campaign.
 public final class CallMetrics extends ServerStreamTracer.Factory {
     private static final Status.Code[] CODES = Status.Code.values();
 

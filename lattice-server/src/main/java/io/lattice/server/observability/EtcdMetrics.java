@@ -14,9 +14,12 @@ import io.lattice.statemachine.keyspace.Operations;
 import io.prometheus.client.Collector;
 
 /// Exports a node's metrics under etcd's names, types and labels, because existing dashboards rely
-/// on them. For example, `etcd_server_proposals_committed_total` is a gauge, as in etcd. The key
-/// and revision metrics describe only the default tenant, whose clients see it as their etcd
-/// cluster.
+/// on them. For example, `etcd_server_proposals_committed_total` is a gauge, as in etcd.
+///
+/// A node can serve several tenants, each with its own keys and revisions, and several Raft groups.
+/// The key count and revision metrics describe only the default tenant, or the first tenant on this
+/// node if the default tenant is hosted elsewhere. The Raft metrics combine the groups as
+/// [NodeSnapshot#consensus()] describes.
 final class EtcdMetrics {
     private final Instruments instruments;
 

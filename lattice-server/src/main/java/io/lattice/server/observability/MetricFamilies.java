@@ -10,7 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Builds the metric families of one scrape. Used by one thread.
+/// Builds the metric families of one Prometheus scrape. A family is one metric name with its type,
+/// its help text and the samples for all label values. Used by one thread.
 final class MetricFamilies {
     private final List<Family> families = new ArrayList<>();
 

@@ -12,8 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Logs slow gRPC calls with their method, duration, status code and request id, but never the
-/// content of the request or response. It logs at most ten lines per second, to avoid adding load
-/// to a slow node. The next line reports how many calls were omitted. Runs on the event loops.
+/// content of the request or response. A call is slow if it takes at least the configured
+/// threshold, and a threshold of zero disables the log. Calls that may stay open indefinitely, such
+/// as Watch, LeaseKeepAlive, Lock and Campaign, are never logged.
+///
+/// It logs at most ten lines per second, to avoid adding load to a slow node. The next line reports
+/// how many calls were omitted. Runs on the event loops.
 public final class SlowRequests implements CallMetrics.CallListener {
     private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
     private static final int LINES_PER_SECOND_MAX = 10;

@@ -26,7 +26,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves a node's Prometheus metrics, status page and health endpoints on dedicated ports until it
-/// is closed. May be used from any thread.
+/// is closed. The status page is served only on plain-text ports. There may be no dedicated port at
+/// all, in which case this class only supplies the metrics that the client port serves. May be used
+/// from any thread.
 public final class Telemetry implements AutoCloseable {
     private static final Limits SECURED_LIMITS =
             new Limits(
