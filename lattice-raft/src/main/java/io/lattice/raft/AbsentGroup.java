@@ -30,8 +30,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Handles requests from other nodes for a Raft group that this node is not a member of, or has not
-/// opened yet. It responds to probes with what this node knows about the founding of the group.
-/// Every other request gets a refusal or an empty response.
+/// opened yet. It responds to probes (status queries from other nodes) with this node's identity
+/// and with what it knows about the founding (bootstrap) of the group. The other nodes use that to
+/// decide whether to found the group or to join it. Every other request gets a refusal or an empty
+/// response.
 ///
 /// @param group the group's id, or null if the request named none
 /// @param foundingVoters supplies the voters with which this node would found the group; empty if

@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Discovers the name of a cluster by probing the addresses of some of its members. As in etcd, a
-/// member is identified by its address, regardless of the name that the caller has for it.
+/// member is identified by its address, regardless of the name that the caller has for it. A probe
+/// is a status query to a node's Raft port. The search blocks until at least one node responds.
 public final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
 

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.util.List;
 
 /// Recovers from the permanent loss of a quorum by making this node the only voter of its Raft
-/// groups, like etcd's `--force-new-cluster`.
+/// groups, like etcd's `--force-new-cluster`. Groups that still have a leader on another node are
+/// not forced: this node rejoins them. The recovery is refused if no group is lost, or if other
+/// nodes still run a group without a leader. [LoneCluster] does the work.
 public final class ForcedCluster {
     private ForcedCluster() {}
 

@@ -9,7 +9,8 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Checks that the Raft port is free before Ratis binds it.
+/// Checks that the Raft port is free before Ratis binds it. If Ratis could not bind the port, it
+/// would exit the process without a message.
 final class RaftPort {
     private RaftPort() {}
 

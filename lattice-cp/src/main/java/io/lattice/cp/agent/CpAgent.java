@@ -28,7 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Keeps a node's manifest (the cluster's tenants and Raft groups) up to date with the control
-/// plane.
+/// plane. The control plane is a separate etcd-compatible cluster that stores the manifest as one
+/// document for each tenant and each group.
 ///
 /// The agent polls in rounds. Each round reads all documents at one revision with a linearizable
 /// read, and accepts or rejects them as a whole. A successful round confirms the manifest as of the
@@ -37,7 +38,8 @@ import org.slf4j.LoggerFactory;
 /// failed round.
 ///
 /// While the control plane holds rejected documents, the manifest in force is not confirmed and
-/// keeps aging.
+/// keeps aging. The same happens while the control plane is unreachable. The age determines which
+/// operations the node may serve ([CacheState]).
 ///
 /// Rounds run on a dedicated thread. All public methods are thread-safe.
 public final class CpAgent implements ManifestSource, AutoCloseable {

@@ -8,7 +8,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Holds a node's current manifest and the time when the control plane last confirmed it. One
+/// Holds a node's current manifest (the cluster's tenants and Raft groups) and the time when the
+/// control plane last confirmed it. The time since then determines the manifest's [CacheState]. One
 /// thread writes, and any thread may read.
 final class ManifestCache {
     private final CacheLimits limits;

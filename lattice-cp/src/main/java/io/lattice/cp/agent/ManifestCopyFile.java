@@ -20,8 +20,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Stores a copy of the last valid manifest in a node's data directory. Updates are atomic: a crash
-/// leaves either the old or the new copy.
+/// Stores a copy of the last valid manifest (the cluster's tenants and Raft groups) in a node's
+/// data directory, so that the node can start while the control plane is unreachable. Updates are
+/// atomic: a crash leaves either the old or the new copy.
 ///
 /// The file consists of one line with the SHA-256 of the remaining bytes, followed by a
 /// [ManifestCopy]. Only the agent's thread uses this class.

@@ -3,8 +3,9 @@ package io.lattice.cp.agent;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// Times the pauses between the agent's polls (rounds) of the control plane. A change notification
-/// shortens the pause, but rounds always keep a minimum interval. Thread-safe.
+/// Times the pauses between the polls (rounds) in which [CpAgent] reads the control plane. A change
+/// notification or the end of the agent's watch shortens the pause, but rounds always keep a
+/// minimum interval. Thread-safe.
 final class RoundPauses {
     /// The pause after a round that failed or left no watch open.
     static final Duration RETRY = Duration.ofSeconds(1);

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 
 /// A clock that measures the machine's uptime, so that its readings remain comparable across
 /// process restarts within one boot. It keeps running while the machine is suspended and cannot be
-/// set.
+/// set. [ManifestCopyFile] uses it to determine the age of the stored manifest after a restart.
 interface UptimeClock {
     /// One reading of the clock.
     ///

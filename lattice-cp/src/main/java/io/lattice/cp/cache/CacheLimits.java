@@ -2,7 +2,9 @@ package io.lattice.cp.cache;
 
 import java.time.Duration;
 
-/// The age limits that determine the [CacheState] of a node's cached manifest.
+/// The age limits that determine the [CacheState] of a node's cached manifest (the cluster's
+/// tenants and Raft groups). The age is the time since the control plane last confirmed the
+/// manifest.
 ///
 /// @param ttl the age up to which the manifest is fresh; positive
 /// @param grace how far the age may exceed the TTL before the manifest is stale

@@ -2,7 +2,10 @@ package io.lattice.cp.cache;
 
 /// The freshness of a node's cached manifest (the cluster's tenants and Raft groups), which
 /// determines the operations that the node may serve. Plain writes and serializable reads are
-/// allowed in every state.
+/// allowed in every state. Freshness depends on the time since the control plane last confirmed the
+/// manifest ([CacheLimits]). A stale manifest rules out linearizable reads, compares and watches
+/// from the current revision. An expired one also rules out lease grants and cluster
+/// administration.
 public enum CacheState {
     /// The control plane confirmed the manifest within the TTL.
     FRESH(0, "Fresh"),

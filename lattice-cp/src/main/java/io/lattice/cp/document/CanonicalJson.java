@@ -9,9 +9,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import java.util.List;
 
-/// Converts a manifest document to canonical JSON. Fields appear in field-number order under their
-/// JSON names, absent fields are omitted, and integers are written as numbers. Any protobuf JSON
-/// parser can read the result.
+/// Converts a manifest document (the description of a tenant or a Raft group) to canonical JSON.
+/// Fields appear in field-number order under their JSON names, absent fields are omitted, and
+/// integers are written as numbers. Any protobuf JSON parser can read the result.
 final class CanonicalJson {
     private CanonicalJson() {}
 

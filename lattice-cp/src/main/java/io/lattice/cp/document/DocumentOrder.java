@@ -8,8 +8,8 @@ import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.Comparator;
 
-/// Normalizes manifest documents so that equivalent documents are equal. It sorts the lists whose
-/// order has no meaning and drops empty sections.
+/// Normalizes manifest documents (the descriptions of tenants and Raft groups) so that equivalent
+/// documents are equal. It sorts the lists whose order has no meaning and drops empty sections.
 final class DocumentOrder {
     private DocumentOrder() {}
 

@@ -11,7 +11,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The puts and deletes that turn one manifest in the control plane into another.
+/// The puts and deletes that turn one manifest (the cluster's tenants and Raft groups) in the
+/// control plane into another.
 ///
 /// @param put new values by key, as canonical JSON
 /// @param deleted the keys to delete

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Reads manifest documents from JSON files. Each file is an object with the members `groups` and
-/// `tenants`, each of which maps names to documents. Several files are merged into one set.
+/// Reads manifest documents (the descriptions of tenants and Raft groups) from JSON files. Each
+/// file is an object with the members `groups` and `tenants`, each of which maps names to
+/// documents. Several files are merged into one set.
 public final class ManifestFiles {
     static final String GROUPS = "groups";
     static final String TENANTS = "tenants";

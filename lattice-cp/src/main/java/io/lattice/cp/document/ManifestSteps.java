@@ -8,8 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Validates the transition from one manifest to the next. A tenant may not change its group or
-/// lower its routing epoch, and a Raft group must keep at least one of its voters.
+/// Validates the transition from one manifest (the cluster's tenants and Raft groups) to the next.
+/// A tenant may not change its group or lower its routing epoch (the counter that invalidates
+/// commands routed earlier). A Raft group must keep at least one of its voters, or the nodes would
+/// bootstrap it a second time. Only tenants and groups that are in both manifests are checked.
 public final class ManifestSteps {
     private ManifestSteps() {}
 

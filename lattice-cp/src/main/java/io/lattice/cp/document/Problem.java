@@ -1,6 +1,7 @@
 package io.lattice.cp.document;
 
-/// A validation error in a manifest.
+/// A validation error in a manifest, the set of documents that describe the cluster's tenants and
+/// Raft groups.
 ///
 /// @param document the document's key or file; empty if the error concerns the whole manifest
 /// @param field the field's path, such as `quotas.requestsPerSecond`; empty if the error concerns

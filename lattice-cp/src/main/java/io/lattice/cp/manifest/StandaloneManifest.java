@@ -8,8 +8,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Supplies the fixed manifest of a cluster that has no control plane. It places all configured
-/// tenants in one Raft group that consists of all configured nodes.
+/// Supplies the fixed manifest (the cluster's tenants and Raft groups) of a cluster that has no
+/// control plane. It places all configured tenants in one Raft group that consists of all
+/// configured nodes.
 public final class StandaloneManifest implements ManifestSource {
     /// The group's id.
     public static final String GROUP = "g1";

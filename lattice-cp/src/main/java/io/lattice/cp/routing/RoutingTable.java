@@ -3,7 +3,8 @@ package io.lattice.cp.routing;
 import io.lattice.cp.manifest.ManifestSource;
 import java.util.Optional;
 
-/// Maps tenant names to the location of their data, according to the latest manifest. Thread-safe.
+/// Maps tenant names to the location of their data, according to the latest manifest (the cluster's
+/// tenants and Raft groups). Thread-safe.
 public final class RoutingTable {
     /// The location of a tenant's data.
     ///

@@ -1,6 +1,7 @@
 package io.lattice.raft.connections;
 
-/// Sets the number of Netty event loops that serve clients. The same number of additional loops
+/// Sets the number of Netty event loops that serve clients: one for every two processors, unless
+/// the system property `io.netty.eventLoopThreads` is set. The same number of additional loops
 /// serves the other nodes.
 public final class EventLoops {
     /// Read once by netty, and by gRPC for the loops that Ratis uses.

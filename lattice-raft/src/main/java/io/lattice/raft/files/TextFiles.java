@@ -12,8 +12,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
 
-/// Reads text files as any editor or shell saves them. A byte-order mark selects the file's
-/// encoding and is not part of the text.
+/// Reads text files in the encodings that editors and shells commonly use. In [#read], a byte-order
+/// mark selects UTF-8 or UTF-16 and is not part of the text. Without a mark, the caller's encoding
+/// applies. [#properties] reads the node's own properties files, always as UTF-8.
 public final class TextFiles {
     /// A byte-order mark and the encoding that it selects.
     ///

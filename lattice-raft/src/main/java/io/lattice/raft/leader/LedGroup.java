@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Adapts a Raft group that this node leads for leader balancing. It lists the voters that could
-/// take over, queries how many groups they lead, and transfers leadership. Thread-safe.
+/// Adapts a Raft group that this node leads for [LeaderSpread], which balances leadership across
+/// the nodes. It lists the voters that could take over, queries how many groups they lead, and
+/// transfers leadership. Thread-safe.
 public final class LedGroup implements LeaderSpread.Led {
     private final Leadership leadership;
     private final PeerSender members;

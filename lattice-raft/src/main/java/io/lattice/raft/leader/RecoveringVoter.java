@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Keeps a node that may have lost log entries from helping to elect a leader that lacks them. This
-/// happens when the node acknowledged entries before it fsynced them, and its machine then lost
-/// power. Some of those entries may have been committed by a majority that included this node, and
-/// applied on other nodes.
+/// happens when the node acknowledged entries before it fsynced them, which the `ASYNC` durability
+/// mode allows, and its machine then lost power. Some of those entries may have been committed by a
+/// majority that included this node, and applied on other nodes.
 ///
 /// The node votes and stands for election again in two cases:
 ///

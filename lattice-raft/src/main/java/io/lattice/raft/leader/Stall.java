@@ -1,6 +1,8 @@
 package io.lattice.raft.leader;
 
-/// Measures how long an activity with pending work has made no progress. Not thread-safe.
+/// Measures how long an activity with pending work has made no progress. The [Watchdog] uses it to
+/// detect that fsyncs, the applying of entries or a follower are stuck. The duration returns to
+/// zero when the activity progresses or has no work. Not thread-safe.
 final class Stall {
     private long position = -1;
     private long nanos;

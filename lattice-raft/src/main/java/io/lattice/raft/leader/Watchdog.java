@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// - A follower gets no entries, because its appender thread has died or is mistaken about the
 ///   follower's log.
 ///
-/// The watchdog ends the process if a disk hangs for a long time or fails to store Ratis' term.
+/// A leader that is the only voter does not give up leadership because of a slow disk, since it
+/// would only elect itself again. On leaders and followers alike, the watchdog ends the process if
+/// fsyncs or the applying of entries hang for a minute, or if the disk fails to store Ratis' term.
 ///
 /// Durations are sums of the intervals between checks, and each interval counts for at most half a
 /// second. So the time during which the process was paused is not blamed on the disk. Runs on the

@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides when a Raft group's log is fsynced. Normally that happens before an entry is
 /// acknowledged. If both this node and the entry ([BatchMessage#maySyncLater]) allow a later fsync,
-/// the entry is acknowledged first. The log is then fsynced in the background, a fixed delay (the
-/// "pause") after the first such entry.
+/// as in the `ASYNC` durability mode, the entry is acknowledged first. The log is then fsynced in
+/// the background, a fixed delay (the "pause") after the first such entry.
 ///
-/// - No entry is acknowledged while an unsynced entry is older than [#PAUSES_MAX] pauses. So a
-///   power loss costs at most the entries acknowledged in that time, and a hung disk is detected
-///   just as it is when acknowledgements wait for the fsync.
+/// - Once an entry has gone without an fsync for [#PAUSES_MAX] pauses, further acknowledgements
+///   wait for an fsync. So a power loss costs at most the entries acknowledged within that many
+///   pauses, and a hung disk is detected just as it is when acknowledgements wait for the fsync.
 /// - The first entries of a segment and all membership changes are fsynced immediately.
-/// - The [UnsyncedMark] is on disk before any unsynced entry is acknowledged.
+/// - The [UnsyncedMark], a marker file that reveals a possible loss after a reboot, is on disk
+///   before any unsynced entry is acknowledged.
 ///
 /// Thread-safe. The log writer thread writes and performs the immediate fsyncs. The Raft ticker
 /// starts the delayed fsyncs, which run on their own threads.

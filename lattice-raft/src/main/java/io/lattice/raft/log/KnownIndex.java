@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /// Records, in a file next to the Raft log, an index up to which the entries are known to be
 /// committed and on this node's disk. After a crash, an invalid entry at or below this index is
-/// corruption, not a torn write.
+/// corruption, not a torn write. [LogRepair] uses the index to distinguish the two.
 ///
 /// The recorded index lags by about a second. That costs one small fsync per second under load, and
 /// none when idle.

@@ -9,7 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// A marker file next to the Raft log which records that this node acknowledges entries before it
-/// has fsynced them. The file contains the id of the machine's current boot.
+/// has fsynced them, as the `ASYNC` durability mode allows ([DelayedSync]). The file contains the
+/// id of the machine's current boot.
 ///
 /// Unsynced data survives a process crash, but not a power loss. So a log whose marker is from
 /// another boot may lack entries that this node has acknowledged. A clean shutdown removes the

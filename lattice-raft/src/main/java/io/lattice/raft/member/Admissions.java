@@ -23,7 +23,10 @@ import org.slf4j.LoggerFactory;
 /// A joining node is added at once as a listener (a non-voting member, like etcd's learner). Every
 /// later leader therefore continues to replicate to it, and no quorum depends on it. The node
 /// repeats its request until it has its final role, and each request is an opportunity to promote
-/// it to voter.
+/// it to voter. A node that asked to be a listener stays one.
+///
+/// The exception is a node of version 0.2.0, which cannot be promoted. If it asks to be a voter, it
+/// is added as one directly, and only if the voters that are caught up form a majority without it.
 ///
 /// Thread-safe. No method blocks.
 final class Admissions {

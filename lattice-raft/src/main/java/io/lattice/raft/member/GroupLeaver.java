@@ -16,7 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Performs this node's side of leaving a Raft group. It asks the leader to confirm that the node
-/// was removed, and moves the node's log and store for that group aside. Thread-safe.
+/// was removed, and moves the node's log and store for that group aside, into a folder named
+/// `left`. Data that was only fetched during an unfinished join is deleted instead. Thread-safe.
 ///
 /// @param folders the group's folders in the log directory
 /// @param members reaches the group's members by their Raft identities

@@ -42,6 +42,9 @@ import org.slf4j.LoggerFactory;
 /// leader, the node rejoins it under its new identity. The whole procedure can be repeated after a
 /// crash.
 ///
+/// A group counts as lost only if no other node responds that it has a log of the group. The
+/// procedure is refused if no group is lost, or if other nodes still run a group without a leader.
+///
 /// @param groups all groups of which this node is a configured member
 /// @param tls the TLS settings of the Raft ports; null for plain text
 public record LoneCluster(

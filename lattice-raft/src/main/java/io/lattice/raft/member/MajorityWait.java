@@ -9,7 +9,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Times how long a majority of voters that is ready to found (bootstrap) a Raft group waits for
-/// the remaining voters. Used by one thread.
+/// the remaining voters. After 5 s, the majority may found the group without them. That applies
+/// only if the voters are [fixed][GroupSettings#fixed] and every missing member is a voter that
+/// does not respond. Otherwise the wait has no time limit. Used by one thread.
 final class MajorityWait {
     /// How long the majority waits. Nodes that are started together should found the log together,
     /// and a node that has data may be restarting.

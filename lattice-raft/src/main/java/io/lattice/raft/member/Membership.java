@@ -31,10 +31,12 @@ import org.slf4j.LoggerFactory;
 /// Performs the leader's side of membership changes: moves the Raft configuration towards the
 /// desired members, one step at a time. docs/membership.md describes the states and the steps.
 ///
-/// A member enters and leaves the group as a listener (a non-voting member, like etcd's learner).
-/// The set of voters changes only when a member changes its role, and the member keeps its log and
-/// its store when it does. This class stores no progress. Each step follows from the current
-/// configuration, so any leader can continue a change that another has begun. Thread-safe.
+/// A member normally enters and leaves the group as a listener (a non-voting member, like etcd's
+/// learner). Exceptions include a joining node of version 0.2.0 ([Admissions]) and the former
+/// identity of a voter that has lost its disk ([Promotions]). Otherwise the set of voters changes
+/// only when a member changes its role, and the member keeps its log and its store when it does.
+/// This class stores no progress. Each step follows from the current configuration, so any leader
+/// can continue a change that another has begun. Thread-safe.
 public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 

@@ -13,6 +13,9 @@ import java.util.UUID;
 /// `--force-new-cluster`. The id is derived from the group id and the random Raft identities of the
 /// founders (the initial voters), so the founders need not agree on anything else. A node that
 /// joins copies the id.
+///
+/// The exception is a log that is founded together with a node of version 0.2.0. It uses that
+/// version's id, which is derived from the cluster's name ([#BY_NAME]).
 final class PublicIds {
     /// Stands for the id that version 0.2.0 derives from the cluster's name.
     static final long BY_NAME = 0;

@@ -40,13 +40,13 @@ import org.jspecify.annotations.Nullable;
 ///   network. From outside, they would let any client with a certificate from the CA write raw log
 ///   entries or remove the group.
 /// - If a caller's certificate has an extended key usage, it must allow server authentication,
-///   because client certificates come from the same CA. This check is off if the nodes call each
-///   other with client certificates.
-/// - A request that is addressed to another Raft identity is refused. Ratis checks only the network
-///   address. A node that has lost its disk has a new identity at the old address, and its
-///   responses would count for the old identity.
-/// - A request for a group that is not open on this node, or not open yet, is refused. Ratis would
-///   not respond to a heartbeat for such a group.
+///   because client certificates come from the same CA. This check is off if the port uses plain
+///   text, or if the nodes call each other with client certificates.
+/// - A Ratis request that is addressed to another Raft identity ([RaftId]) is refused. Ratis checks
+///   only the network address. A node that has lost its disk has a new identity at the old address,
+///   and its responses would count for the old identity.
+/// - A Ratis request for a group that is not open on this node, or not open yet, is refused. Ratis
+///   would not respond to a heartbeat for such a group.
 /// - A vote, or a response in a new term, is sent only after the term and vote are durable on disk
 ///   ([StoredVotes]).
 final class PeerGuard implements ServerInterceptor {

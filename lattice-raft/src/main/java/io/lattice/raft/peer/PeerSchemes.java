@@ -9,8 +9,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /// Decides for each Raft address whether a node that has certificates dials it with TLS or in plain
-/// text. A failed handshake never causes a fallback to plain text: only a peer URL with `http`
-/// selects it. Thread-safe.
+/// text. With [#alwaysTls], every address is dialled with TLS. With [#byUrl], the scheme of the
+/// member's peer URL (`http` or `https`) decides, and an address without a known URL is dialled
+/// with TLS if this node's own Raft port uses it. A failed handshake never causes a fallback to
+/// plain text. Thread-safe.
 public final class PeerSchemes {
     private static final String HTTPS = "https://";
     private static final String SCHEME_END = "://";

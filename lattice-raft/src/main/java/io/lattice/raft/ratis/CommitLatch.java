@@ -7,8 +7,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Holds back a commit notification from the leader until this follower has the committed entry on
-/// disk. Ratis would ignore an earlier notification and forget it. Only the latest notification is
-/// kept. Thread-safe and lock-free.
+/// disk. The notification ([CommitPusher]) lets the follower apply the entry without waiting for
+/// the next heartbeat. Ratis would ignore and forget a notification that arrived before the entry
+/// was stored. Only the latest notification is kept. Thread-safe and lock-free.
 final class CommitLatch {
     private final LongSupplier stored;
     private final Consumer<LogPosition> taken;

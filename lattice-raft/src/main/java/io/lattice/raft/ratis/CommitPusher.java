@@ -12,14 +12,15 @@ import java.util.concurrent.TimeUnit;
 /// with the next heartbeat, half an election timeout later. Until then, readers and watchers on the
 /// follower would see the state before the entry.
 ///
-/// An entry can combine proposals from several nodes. A follower that forwarded one of them learns
-/// of the commit from the response to that proposal. The other followers get a separate message.
-/// That message may be lost, and older nodes do not understand it. So when no further entry has
-/// followed for a while, Ratis is made to send a heartbeat to the followers that have not reported
-/// the commit index.
+/// A proposal is a batch of client commands from one node. Followers forward their proposals to the
+/// leader, which can combine several of them in one log entry. A follower that forwarded one of
+/// them learns of the commit from the response to that proposal. The other followers get a separate
+/// message. That message may be lost, and older nodes do not understand it. So when no further
+/// entry has followed for a while, Ratis is made to send a heartbeat to the followers that have not
+/// reported the commit index.
 ///
-/// Thread-safe. This class only enqueues messages and wakes appenders, on the calling thread or on
-/// the timer thread.
+/// Thread-safe. This class only enqueues messages and wakes appenders (the leader's senders, one
+/// for each follower), on the calling thread or on the timer thread.
 public final class CommitPusher implements CommitNotifier {
     private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

@@ -17,9 +17,10 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
 
 /// Passes a leader's AppendEntries requests to the Ratis server, and makes the responses
-/// acknowledge exactly what this node has on disk. A response must not claim more, because the
-/// leader counts it towards a quorum. It must not claim less, because the leader may be waiting for
-/// just that acknowledgement. Two cases need correction:
+/// acknowledge exactly what this node has stored. Stored means fsynced, except in the `ASYNC`
+/// durability mode, in which the fsync may follow later. A response must not claim more, because
+/// the leader counts it towards a quorum. It must not claim less, because the leader may be waiting
+/// for just that acknowledgement. Two cases need correction:
 ///
 /// - While this node is appending entries, Ratis may vote for a candidate that lacks them
 ///   ([VotesGiven]). If a vote request overlapped the append, this node therefore acknowledges the

@@ -10,8 +10,9 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /// Rejects vote requests for candidates that this node may not help to elect, including this node's
-/// own requests if it is such a candidate. Ratis never sees a rejected request, so the request does
-/// not change its term or vote.
+/// own requests if it is such a candidate. The restriction applies after this node may have lost
+/// acknowledged log entries: it must not help to elect a leader that lacks them. Ratis never sees a
+/// rejected request, so the request does not change its term or vote.
 record ElectionGuard(Electable electable) {
     /// Decides which candidates this node may help to elect.
     interface Electable {

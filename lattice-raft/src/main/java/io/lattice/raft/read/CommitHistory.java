@@ -5,7 +5,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a leader's most recent timestamped readings of its commit index, so that the leader can
-/// determine what was committed a moment ago.
+/// determine what was committed a moment ago. A follower asks for that to start a watch at the
+/// moment when the client requested it ([StartCorrection]).
 ///
 /// A reading covers every write that was acknowledged before its timestamp. Missing or evicted
 /// readings therefore make the resulting index larger, but never incorrect. Thread-safe.

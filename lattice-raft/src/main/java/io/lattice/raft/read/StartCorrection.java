@@ -12,11 +12,17 @@ import java.util.function.LongConsumer;
 /// Moves the start index of a watch created on a follower back to the moment when the client
 /// requested the watch.
 ///
-/// The follower's read index is the leader's commit index at the time when the read index request
+/// A watch without a start revision begins after a read index, as a linearizable read does. The
+/// follower's read index is the leader's commit index at the time when the read index request
 /// reached the leader. If that request was delayed, the index includes writes that the client sent
 /// after its watch, and the watch would miss them. The follower therefore sends a second request
 /// that says how long ago the watch arrived, and the leader responds from its [CommitHistory]. The
 /// latency of the second request only makes the resulting index larger.
+///
+/// The correction is best effort. The watch keeps its read index if it arrived more than 100 ms
+/// ago, if too many corrections are in flight, or if the leader is unknown or does not confirm. No
+/// correction is needed if the follower already knew that index to be committed when the watch
+/// arrived.
 ///
 /// Thread-safe.
 final class StartCorrection {

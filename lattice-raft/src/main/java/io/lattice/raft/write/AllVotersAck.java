@@ -20,12 +20,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Delays the responses to writes until all voters have the writes on disk, if the group uses
-/// [Durability#SYNC].
+/// [Durability#SYNC]. In the other modes, responses are delivered immediately.
 ///
 /// The writes are already committed and applied while their responses are held. If a voter is down,
 /// the callers receive an error at their deadline, which says that not all voters have the write.
-/// The cluster's internal commands are never delayed, so lease upkeep and membership changes
-/// continue.
+/// Lease renewals and expiry, logins, alarms, membership changes and other internal commands are
+/// never delayed, and neither are refused commands. Lease grants and revocations count as writes.
 ///
 /// The leader knows how much of the log each voter has stored. A follower asks the leader about the
 /// lowest index that a caller waits for, with one request in flight at a time.

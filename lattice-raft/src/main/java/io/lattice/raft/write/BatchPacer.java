@@ -3,7 +3,9 @@ package io.lattice.raft.write;
 import java.util.concurrent.TimeUnit;
 
 /// Decides how long a batch of waiting requests should wait for more, so that it is worth the fixed
-/// cost of sending a batch.
+/// cost of sending a batch. Writes use it for log entries, and linearizable reads use it for read
+/// index rounds. Both normally have one batch in flight at a time, so a request that misses a batch
+/// waits for the next.
 ///
 /// It is designed for closed-loop clients, which send their next request when they receive a
 /// response. Of a hundred such clients, the first returns immediately and the last a little later.
@@ -11,9 +13,10 @@ import java.util.concurrent.TimeUnit;
 /// trip, and costs as much CPU as a batch for all.
 ///
 /// A batch therefore waits until it is about as large as the largest recent batch, but never longer
-/// than serving that many requests takes anyway. A single client never waits, and no wait exceeds 8
-/// ms. This rule alone would never merge groups of clients that alternate in separate batches, so a
-/// batch occasionally waits even though it has reached the target size.
+/// than serving that many requests takes anyway. A single client does not wait, unless recent
+/// batches were larger, and no wait exceeds 8 ms. This rule alone would never merge groups of
+/// clients that alternate in separate batches, so a batch occasionally waits even though it has
+/// reached the target size.
 ///
 /// Not thread-safe: the owner must synchronize access.
 public final class BatchPacer {

@@ -2,13 +2,16 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// Decides when the proposer may send its next batch of writes. A batch is sent immediately, unless
-/// waiting for more commands pays off or the previous batch has just failed.
+/// Decides when the [Proposer] may send its next batch of writes. On the leader the batch becomes a
+/// log entry, and on a follower it is forwarded to the leader. A node has one batch in flight at a
+/// time, and commands queue up meanwhile. A batch is sent immediately, unless waiting for more
+/// commands pays off or the previous batch has just failed.
 ///
 /// A leader waits for two kinds of clients. Closed-loop clients send their next write when they
 /// receive a response ([BatchPacer]). Streams are writes that arrive independently of responses
 /// ([StreamPacer]). A follower also waits for closed-loop clients, but waits for streams only when
-/// the leader asks it to. Nodes can share a log entry only if they all send at about the same time.
+/// the leader asks it to. The leader combines the batches of several nodes into one log entry,
+/// which works only if they all send at about the same time.
 ///
 /// A command from a tenant that has no stream ends the wait for streams, because a tenant that
 /// gains nothing from the wait should not pay for it.

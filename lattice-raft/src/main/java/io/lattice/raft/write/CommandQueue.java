@@ -11,11 +11,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Queues the commands of this node's clients until they are proposed to Raft, and schedules them
-/// fairly between tenants. A tenant is the owner of one keyspace (an isolated set of keys).
+/// fairly between tenants. A tenant is the owner of one keyspace (an isolated set of keys). The
+/// [Proposer] takes the commands out in batches, and has one batch in flight at a time.
 ///
 /// The commands of one tenant stay in arrival order. Tenants are served by deficit round robin over
-/// the bytes of their commands. A tenant's command therefore gets into the next batch, however many
-/// commands another tenant has queued. The cluster's internal commands go first.
+/// the bytes of their commands. A tenant's command therefore does not wait behind the whole backlog
+/// of another tenant. The cluster's internal commands go first, as do commands that were requeued
+/// after a failed proposal.
 ///
 /// A batch takes longer the larger it is. While several tenants are active, each may therefore add
 /// only a small amount to a batch, so that it does not delay the commands of the others.

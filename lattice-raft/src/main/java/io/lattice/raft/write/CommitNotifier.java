@@ -2,8 +2,8 @@ package io.lattice.raft.write;
 
 import io.lattice.statemachine.apply.LogPosition;
 
-/// Notifies followers that a log entry is committed. Thread-safe; the methods are cheap and never
-/// block.
+/// Notifies followers that a log entry is committed, so that they can apply it without waiting for
+/// the next entry or heartbeat. Thread-safe; the methods are cheap and never block.
 public interface CommitNotifier {
     /// Returns whether the follower has `index` on disk. If it has, the caller must report the
     /// commit in its response to the follower's forwarded proposal, because no separate

@@ -1,7 +1,8 @@
 package io.lattice.raft.write;
 
-/// The durability mode, which determines when a write is acknowledged to the client. The node that
-/// received the request decides, and the log entry tells the other nodes what they have to do.
+/// The durability mode, which determines when a write is acknowledged to the client. The mode of
+/// the node that received the request applies. The log entry tells the other nodes whether they may
+/// acknowledge it before they fsync it.
 public enum Durability {
     /// Acknowledges a write when a majority of the voters have it on disk.
     QUORUM,

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Implements the leader's half of a [Proposer]. It combines the commands of this node's clients
-/// and the proposals forwarded by followers into log entries, with one entry in flight at a time.
-/// It reports to each follower whether its proposal was committed.
+/// and the proposals (batches of commands) forwarded by followers into log entries, with one entry
+/// in flight at a time. It reports to each follower whether its proposal was committed.
 ///
 /// Forwarded proposals are appended in the order in which they were sent, or not at all
 /// ([ForwardOrder]).

@@ -4,8 +4,8 @@ import io.lattice.proto.command.Proposal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// Ensures that the leader accepts the proposals that another process forwards only in the order in
-/// which they were sent.
+/// Ensures that the leader accepts the proposals (batches of client commands) that a follower's
+/// process forwards only in the order in which they were sent.
 ///
 /// After a network partition, an old connection may deliver a proposal long after its callers have
 /// timed out, and after later proposals have arrived over a new connection. Appending it then would

@@ -6,9 +6,10 @@ import java.util.concurrent.TimeUnit;
 /// log entry for lack of capacity.
 ///
 /// Ratis has a bounded number of permits for entries in flight, and occasionally loses one: an
-/// entry that is applied before it is registered never releases its permit. The proposer has at
-/// most one entry in flight, so a refusal while no other entry is in flight means that the permits
-/// are gone.
+/// entry that is applied before it is registered never releases its permit. The [Proposer] submits
+/// one entry at a time, so it does not use up the permits by itself. A refusal while no other entry
+/// is in flight therefore means that they have leaked. If the refusals persist, the leader's
+/// watchdog gives up leadership, because the next term starts with fresh permits.
 ///
 /// Not thread-safe: guarded by the proposer's lock.
 final class LeakedPermits {

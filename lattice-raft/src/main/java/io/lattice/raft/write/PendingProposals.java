@@ -12,8 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Builds this node's proposals (batches of commands) from the command queue. It tracks them by
-/// sequence number while they are in flight or their outcome is unknown. Not thread-safe: guarded
-/// by the proposer's lock.
+/// sequence number while they are in flight or their outcome is unknown, so that the callers get
+/// their results when a proposal is applied on this node. Not thread-safe: guarded by the
+/// proposer's lock.
 final class PendingProposals {
     private final CommandQueue waiting;
     private final Map<Long, PendingProposal> bySequence = new HashMap<>();

@@ -18,10 +18,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Batches concurrent mutations into Raft log entries, and delivers each outcome to its caller. All
-/// commands that queue up while one entry is in flight form the next entry. A single writer never
-/// waits, and a thousand writers share each fsync, because [BatchPacer] lets their commands
-/// accumulate.
+/// Batches concurrent mutations into Raft log entries, and delivers each outcome to its caller. The
+/// leader has only one entry in flight at a time. The commands that queue up meanwhile form the
+/// next entry, up to the limits in [WriteSettings]. A lone writer's command is sent immediately.
+/// With many writers, [BatchTiming] briefly delays the entry, so that more commands share its
+/// fsync.
 ///
 /// A node sends its commands in a [Proposal], which carries a sequence number and the origin, a
 /// random id of the process. The leader combines its own proposal and those that other nodes have

@@ -3,12 +3,15 @@ package io.lattice.raft.write;
 import java.util.concurrent.TimeUnit;
 
 /// Detects whether one tenant's commands form a stream: an open-loop workload, in which commands
-/// arrive independently of earlier responses.
+/// arrive independently of earlier responses. A node sends commands to Raft in batches, one batch
+/// at a time. The commands of a stream may be delayed to form larger batches ([StreamPacer]),
+/// whereas those of other tenants are not delayed for a stream.
 ///
 /// Closed-loop clients send their next command only after a response, so none of their commands
 /// arrives while a batch that holds all of them is in flight. The commands of a stream do arrive
-/// then. The fraction that does equals the fraction of time in which a batch is in flight, which is
-/// one third if a batch waits twice as long as it takes.
+/// then. The share of a stream's commands that arrive then equals the share of time in which a
+/// batch is in flight. That is one third if the pause before each batch is twice its time in
+/// flight.
 ///
 /// Closed-loop clients that alternate in two batches look like a stream until a wait merges them,
 /// and for about a hundred commands afterwards. A tenant with few commands rarely has two at once,

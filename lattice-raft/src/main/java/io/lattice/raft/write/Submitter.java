@@ -6,8 +6,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the thread that sends a proposer's batches. Submitting to Ratis may block, and the threads
-/// that propose commands must not.
+/// Runs the thread that sends a [Proposer]'s batches of commands, to Ratis on the leader and to the
+/// leader on a follower. Submitting to Ratis may block, and the threads that propose commands must
+/// not.
 ///
 /// Callers of all methods except [#start] must hold the proposer's lock. The thread acquires that
 /// lock itself.
