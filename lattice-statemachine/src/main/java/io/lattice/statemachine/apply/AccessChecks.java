@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
 /// Checks at apply time whether the user who sent a command has permission to run it. The check
 /// uses the users and roles as they are immediately before the command.
 ///
-/// Commands that concern neither keys nor users pass, because the proposing node has already
-/// authorized them. Only the apply thread uses this class.
+/// It checks puts, deletions, transactions, lease revocations and the commands of the Auth service
+/// except logins. All other commands pass, including compactions, lease grants and lease renewals,
+/// because the proposing node has already authorized them. While the tenant has authentication
+/// disabled, every command passes. Only the apply thread uses this class.
 final class AccessChecks {
     private final Lessor lessor;
 

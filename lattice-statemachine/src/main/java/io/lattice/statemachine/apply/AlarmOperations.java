@@ -17,8 +17,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Activates and deactivates a tenant's etcd alarms (NOSPACE and CORRUPT), and decides which
-/// commands the active alarms forbid. Alarms are replicated, so every replica refuses the same
-/// commands. Only the apply thread uses this class.
+/// commands the active alarms forbid. NOSPACE forbids puts, transactions that contain a put, and
+/// lease grants. CORRUPT forbids puts, deletions, transactions, compactions, lease grants and lease
+/// revocations.
+///
+/// Alarms are replicated, so every replica refuses the same commands. Only the apply thread uses
+/// this class.
 final class AlarmOperations {
     /// The limit on active alarms. It is needed because clients may raise alarms for any member id.
     private static final int ALARMS_MAX = 64;

@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies one replicated command, such as a put, a transaction or a lease grant. It first checks
 /// alarms and permissions, then adds the command's changes to the write batch of its log entry.
-/// Only the apply thread uses this class.
+///
+/// One log entry can hold many commands, from different clients. A refused command changes nothing,
+/// and the entry's other commands are still applied. Only the apply thread uses this class.
 final class CommandApplier {
     private final LeaseLookup leases;
     private final LeaseOperations leaseOperations;

@@ -30,7 +30,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Applies committed Raft log entries to the store, normally with one atomic write batch per entry.
-/// Two mechanisms bound the time and memory that this takes, whatever the log contains:
+/// An entry holds a list of proposals, and a proposal holds the commands (client requests or
+/// internal operations) that one node submitted together. Two mechanisms bound the time and memory
+/// that applying an entry takes:
 ///
 /// - A deletion of many keys becomes a sweep. Its keys are hidden at once, and are removed from the
 ///   store in steps that run before later entries. See [SweepStep].

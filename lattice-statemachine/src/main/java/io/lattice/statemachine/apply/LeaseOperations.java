@@ -16,7 +16,9 @@ import io.lattice.statemachine.txn.ResponseHeaders;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the lease commands and builds their responses: grant, revoke, renew, and the tick that
-/// advances the replicated lease clock. Only the apply thread uses this class.
+/// advances the replicated lease clock. A tick is a command in which the leader reports elapsed
+/// time. Applying it also revokes expired leases; see [Lessor]. Only the apply thread uses this
+/// class.
 final class LeaseOperations {
     private final Lessor lessor;
     private final ResponseHeaders headers;

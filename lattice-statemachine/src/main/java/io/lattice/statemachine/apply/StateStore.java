@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
 /// latest state to readers through views, which are consistent read snapshots. The state is divided
 /// into keyspaces, one per tenant.
 ///
-/// One thread calls [#apply] and [#advance]. Any thread may take views, create checkpoints and
-/// flush. The store has no write-ahead log of its own. After a crash it reopens at the position of
-/// its last flush, and replaying the Raft log restores the rest.
+/// One thread, the apply thread, calls [#apply] for entries with commands and [#advance] for
+/// entries without any. Any thread may take views, create checkpoints (point-in-time copies of the
+/// store) and flush. The store has no write-ahead log of its own. After a crash it reopens at the
+/// position of its last flush, and replaying the Raft log restores the rest.
 ///
 /// An exception from [#apply] or [#advance] means that this replica cannot continue. After a
 /// failure the store rejects all further entries.

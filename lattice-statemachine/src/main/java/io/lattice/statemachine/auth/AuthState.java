@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One tenant's users and roles, and whether authentication is enabled. Instances are immutable.
 /// Each change returns another instance with the next auth revision, except that enabling
-/// authentication keeps the revision.
+/// authentication keeps the revision. The auth revision is a counter of these changes, separate
+/// from the revision of the keys. It reveals that a request was authenticated before the latest
+/// change.
 ///
 /// Each instance computes a user's effective key permissions on first use and caches them.
 public final class AuthState {

@@ -4,8 +4,8 @@ package io.lattice.statemachine.auth;
 ///
 /// @param name the name of the user, who may not exist; empty for a client certificate without a
 ///     common name
-/// @param revision the auth revision at which the user was identified, or 0 if the request carries
-///     no credentials
+/// @param revision the auth revision (the counter of changes to users and roles) at which the user
+///     was identified, or 0 if the request carries no credentials
 public record Requester(String name, long revision) {
     /// The requester of a request that carries no credentials.
     public static final Requester NOBODY = new Requester("", 0);

@@ -4,7 +4,7 @@ package io.lattice.statemachine.auth;
 /// the stored state; each node keeps them in memory. A token belongs to one keyspace (one tenant).
 ///
 /// The callbacks run on the apply thread, before the client that sent the command gets its
-/// response.
+/// response. The exception is [#lost], which the thread that opens the store calls.
 public interface TokenListener {
     /// A listener that ignores all callbacks, for stores whose tokens are not needed.
     TokenListener NONE =

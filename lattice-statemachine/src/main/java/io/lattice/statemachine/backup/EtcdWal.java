@@ -12,9 +12,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Reads the write-ahead log of etcd 3.4 and later, and never modifies it. The log consists of
-/// files named `SEQUENCE-INDEX.wal`. Both numbers are hexadecimal, and the index is that of the
-/// first entry in the file.
+/// Reads the write-ahead log of etcd 3.4 and later, and never modifies it. A restore uses it to
+/// find writes that etcd's database lacks; see [UnappliedWrites]. The log consists of files named
+/// `SEQUENCE-INDEX.wal`. Both numbers are hexadecimal, and the index is that of the first entry in
+/// the file.
 final class EtcdWal {
     private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}-[0-7][0-9a-f]{15}\\.wal");
     private static final int INDEX_FROM = 17;

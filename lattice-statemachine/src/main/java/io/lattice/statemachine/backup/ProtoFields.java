@@ -6,7 +6,9 @@ import com.google.protobuf.UnknownFieldSet;
 import java.util.List;
 import java.util.Set;
 
-/// The fields of one of etcd's internal protobuf messages, for which `proto/` has no definition.
+/// Gives access by field number to one of etcd's internal protobuf messages, such as an entry of
+/// its write-ahead log. Lattice has no generated classes for these messages, because `proto/` does
+/// not define them.
 record ProtoFields(UnknownFieldSet fields) {
     static ProtoFields parse(ByteString message) throws InvalidProtocolBufferException {
         return new ProtoFields(UnknownFieldSet.parseFrom(message));

@@ -8,7 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Detects writes that are in etcd's write-ahead log but missing from its database
-/// `member/snap/db`, and that a restore from this database would therefore lose.
+/// `member/snap/db`, and that a restore from this database would therefore lose. If there are any,
+/// the restore is refused. The check is possible only while the database lies in etcd's data
+/// directory, next to the log. A copy elsewhere is not checked.
 ///
 /// etcd acknowledges a write once it is in the log, but commits its database only about every 100
 /// ms. Entries beyond the log's commit index count as writes too, because etcd does not fsync that

@@ -2,8 +2,10 @@ package io.lattice.statemachine.count;
 
 import org.jspecify.annotations.Nullable;
 
-/// The key counts of the store as of one applied log entry. They remain valid until the next entry
-/// that creates or deletes keys. Any thread may read them.
+/// Holds the key counts of the store as of one applied log entry, so that a read can count a range
+/// without scanning all of its keys. The counts are a [CountTree], which is absent until the
+/// initial count after startup has finished. They also describe the following entries, up to the
+/// next one that creates or deletes keys. Any thread may read them.
 public final class EntryCounts {
     private final PastCounts past;
     private volatile @Nullable CountTree tree;

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The replicated member list of a cluster that runs without a control plane. The list is empty
-/// until the first membership change. Until then, the nodes' configurations define the members.
+/// The replicated member list of a cluster that runs without a control plane (the optional service
+/// that otherwise manages the nodes). The list is empty until the first membership change. Until
+/// then, the nodes' configurations define the members.
 ///
 /// @param all the members, sorted by id
 public record AgreedMembers(List<ClusterMember> all) {

@@ -1,6 +1,7 @@
 package io.lattice.statemachine.keyspace;
 
-/// Counters of the write operations that the state machine has applied.
+/// Counters of the write operations that the state machine has applied since its store was opened.
+/// They are kept in memory only, so they can differ between replicas.
 ///
 /// @param puts the number of puts, including those in transactions
 /// @param deletions the number of deletions, including those in transactions; a range deletion

@@ -9,8 +9,12 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
 import java.util.function.Predicate;
 
-/// Checks whether a user's permissions cover the stored keys of a lease. It skips to the end of each
-/// permitted span, so the work depends on the number of spans and not on the number of keys.
+/// Checks whether a user's permissions cover the stored keys of a lease. A user needs that to
+/// revoke the lease or to attach a key to it, for example.
+///
+/// The permissions are given as spans, that is, merged key ranges. The check skips to the end of
+/// each span, so it does not visit every permitted key. It does visit each stored key outside the
+/// spans, until it finds one that is still attached to the lease.
 final class LeaseCoverage {
     private LeaseCoverage() {}
 

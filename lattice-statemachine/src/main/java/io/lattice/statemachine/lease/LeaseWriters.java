@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /// Caches, per lease, the users who are known to have write permission for all keys attached to
-/// that lease. A cache hit saves scanning the lease's keys in a permission check.
+/// that lease. With authentication enabled, a user needs that permission to revoke the lease or to
+/// attach another key to it. A cache hit saves scanning the lease's keys in a permission check.
 ///
 /// The cache may differ between replicas, so a hit must always give the same result as the scan
 /// would. Only the apply thread uses this class.

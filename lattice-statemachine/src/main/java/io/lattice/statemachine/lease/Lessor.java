@@ -25,13 +25,15 @@ import org.jspecify.annotations.Nullable;
 /// Time is the replicated [LeaseClock]. The leader advances it by proposing ticks, which are
 /// commands that carry the time elapsed on the leader's monotonic clock. A granted or renewed lease
 /// expires at the clock's time plus an allowance plus the TTL. The allowance is needed because the
-/// clock shows the time of the last tick, which lies in the past. Each tick carries the allowance,
-/// and if the next tick takes longer than that, the leader does not count the excess. A lease
-/// therefore never expires before its TTL has passed since the grant or renewal was applied. It
-/// expires late by at most the allowance plus the wait for the tick that finds it expired.
+/// clock shows the time of the last tick, which lies in the past. Each tick sets the allowance. If
+/// the next tick takes longer than the allowance, the leader does not add the excess to the clock.
+/// A lease therefore never expires before its TTL has passed since the grant or renewal was
+/// applied. It expires late by at most the allowance plus the wait for the tick that finds it
+/// expired.
 ///
 /// As in etcd, an expired lease exists until it is revoked. Each tick revokes a bounded number of
-/// leases. A renewal of an expired lease also revokes it.
+/// leases, so when many expire together, some wait for later ticks. A renewal of an expired lease
+/// also revokes it.
 ///
 /// Only the apply thread uses this class, except for the `count` methods.
 public final class Lessor {

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// that are already gone.
 ///
 /// At most one target revision is queued per keyspace (one tenant's keys), because a later
-/// compaction includes an earlier one.
+/// compaction includes an earlier one. While a large deletion is still being written in steps (see
+/// [Sweeps]), the target stays below the revision of that deletion.
 public final class Compactor implements AutoCloseable {
     /// The batch size. Log entries wait for a few milliseconds while a batch is written.
     private static final int EVENTS_PER_BATCH = 1_024;

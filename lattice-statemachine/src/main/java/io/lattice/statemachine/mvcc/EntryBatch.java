@@ -24,10 +24,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Collects all changes of one Raft log entry for a single atomic write to the store. The entry's
-/// commands are applied in order, and each sees the effects of the earlier ones. The store itself
-/// is unchanged until the batch is written. An entry may change several keyspaces (the isolated key
-/// sets of tenants). Only the apply thread uses this class.
+/// Collects all changes of one Raft log entry for a single atomic write to the store. An entry can
+/// hold many commands, from different clients. They are applied in order, and each sees the effects
+/// of the earlier ones. The store itself is unchanged until the batch is written. An entry may
+/// change several keyspaces (the isolated key sets of tenants).
+///
+/// An entry that writes more than the limit in [SweepLimits] can be split between two commands, and
+/// then uses one instance for each part. Only the apply thread uses this class.
 public final class EntryBatch {
     /// The limit on writes per batch. Each write takes a few hundred bytes of memory.
     private static final int WRITES_MAX = 50_000;

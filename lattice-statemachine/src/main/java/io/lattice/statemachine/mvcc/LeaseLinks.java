@@ -1,7 +1,8 @@
 package io.lattice.statemachine.mvcc;
 
-/// Receives callbacks when a log entry attaches keys to leases or detaches them. The callbacks run
-/// on the apply thread.
+/// Receives callbacks when a log entry attaches keys to leases or detaches them. They let the
+/// `lease` package track which keys each lease has, so that revoking the lease can delete them. The
+/// callbacks run on the apply thread.
 public interface LeaseLinks {
     /// Reports that a command attached a key to a lease. The command may still be rolled back, and
     /// a later command of the same entry may change the lease again.

@@ -7,10 +7,11 @@ import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/// Reads and writes the latest record of each key in RocksDB's `current` column family.
+/// Reads and writes the latest record of each key in RocksDB's `current` column family. A record is
+/// one version of a key: a header (revisions, version and lease) and the value. See [RecordCodec].
 ///
-/// A large value is stored out of line: only in the history event of the put that wrote it. That
-/// event is kept as long as the record is live. The value is thus written once, and is not
+/// A value of 32 KiB or more is stored out of line: only in the history event of the put that wrote
+/// it. That event is kept as long as the record is live. The value is thus written once, and is not
 /// rewritten when RocksDB compacts `current`. Reading it takes a second lookup.
 ///
 /// For such a record, `current` holds the header with the highest bit of the version set, followed

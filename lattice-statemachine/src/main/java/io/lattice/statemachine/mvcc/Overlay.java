@@ -20,7 +20,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Gives the commands of one log entry a view of the keys that includes the entry's own unwritten
-/// changes. It lays the keys that earlier commands of the entry changed over the store, which keeps
+/// changes. An entry can hold many commands, and their changes are written to the store together.
+/// The overlay lays the keys that earlier commands of the entry changed over the store, which keeps
 /// its previous state until the entry's batch is written. It also hides the keys of unfinished
 /// sweeps (large deletions that are written in steps).
 ///

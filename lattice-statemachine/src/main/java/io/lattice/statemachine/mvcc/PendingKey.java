@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of one key that the log entry being applied has read or changed. It holds the key's
 /// record before the entry, its current record, and the intermediate versions and tombstones that
-/// the entry created.
+/// the entry created. There can be several of those, because one entry can hold many commands that
+/// change the same key.
 ///
 /// Often only the header of the record before the entry is loaded (revisions, version and lease,
 /// but no value). That is enough to supersede it.

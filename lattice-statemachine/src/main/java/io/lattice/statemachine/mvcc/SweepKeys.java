@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// that takes effect at once but is written to the store in steps; see [Sweeps].
 ///
 /// There are two kinds of such keys. Most still have their old record in the store. The others were
-/// deleted early, because they were written before the sweep reached them, and their deletion still
-/// needs its final sub-revision.
+/// put again before the sweep reached them. Such a put first writes the pending deletion, with a
+/// temporary sub-revision (position within the revision). The sweep still has to assign the final
+/// one.
 final class SweepKeys {
     private static final byte[] BEGINNING = new byte[0];
 

@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /// The write transaction of one command on one keyspace (one tenant's keys). All of its changes
 /// share the keyspace's next main revision. Reads see the transaction's own changes and those of
-/// earlier commands in the same log entry.
+/// earlier commands in the same log entry, which can hold many commands.
 ///
 /// A transaction ends with [#commit()], which advances the revision if anything changed, or with
-/// [#abort()], which undoes all changes. Only the apply thread uses this class.
+/// [#abort()], which undoes this transaction's changes. Committing does not write to the store: the
+/// [EntryBatch] collects the changes, and they are written with those of the other commands. Only
+/// the apply thread uses this class.
 public final class WriteTxn implements KeyReader {
     /// Fewer keys than this are looked up one by one, because a cursor costs as much as several
     /// lookups.

@@ -25,6 +25,9 @@ import java.util.function.Supplier;
 /// Reconstructs the response to a write that was applied without building one, because the response
 /// was too large. It replays the write read-only against the MVCC history. The result is the
 /// response that applying the write would have produced.
+///
+/// If that history has been compacted in the meantime, the client gets an error instead, although
+/// the write has taken effect.
 final class AppliedAnswer {
     private final PastTxn txn;
     private final long sortBytes;

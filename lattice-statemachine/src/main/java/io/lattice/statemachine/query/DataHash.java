@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// At or below the compact revision, replicas may legitimately differ. Every replica has the
 /// changes that survive compaction: the puts that are live at the compact revision. A replica that
 /// has not finished compacting has other changes too. An *exact* hash skips those, at the cost of
-/// one lookup for each change at or below the compact revision.
+/// one lookup for each put at or below the compact revision. A hash that is not exact includes
+/// them, so it can differ between healthy replicas.
 public final class DataHash {
     private static final ByteString TO_THE_END = ByteString.copyFrom(new byte[1]);
 

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /// Checks the total size of the stored values that a transaction rewrites through puts with
-/// `ignore_value`.
+/// `ignore_value`. The gateway runs this check before it proposes the transaction, and refuses the
+/// request as too large if the values exceed 16 MiB.
 ///
 /// These values are not in the request, so a small request can write a lot of data. Every node
 /// applies a transaction as a whole, and applies it again after a crash. A transaction whose writes

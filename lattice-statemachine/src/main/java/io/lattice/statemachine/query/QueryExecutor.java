@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Executes read requests (Range, RangeStream, read-only Txn, HashKV and Hash) against one view,
 /// which is a consistent snapshot of the store. Each request addresses one keyspace, that is, one
-/// tenant's key-value store.
+/// tenant's key-value store. It also reconstructs the response to a write if that was too large to
+/// build on the apply thread; see [#applied].
 ///
 /// The calling code must validate requests with [RequestChecks] first. It must keep the view open
 /// until the response, or its last chunk, has been produced.

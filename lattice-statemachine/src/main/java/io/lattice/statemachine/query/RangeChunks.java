@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Iterates over the response chunks of one RangeStream call.
 ///
-/// The first chunk holds 10 keys. As in etcd, the number of keys doubles after a chunk smaller than
-/// half the target size, and halves after one larger than twice the target size. All chunks are
-/// read from one snapshot of the store, so they have the same revision.
+/// The first chunk holds at most 10 keys. As in etcd, the number of keys doubles after a chunk
+/// smaller than half the target size, and halves after one larger than twice the target size. All
+/// chunks are read from one snapshot of the store, so they have the same revision.
 ///
 /// A request with a sort target but sort order NONE passes etcd's validation, and etcd then sorts
 /// within each chunk. This class does the same if the response is a single chunk. For a longer

@@ -9,8 +9,9 @@ import io.lattice.statemachine.txn.RangeReader;
 import java.util.List;
 
 /// Produces the key-values of one Range request in batches, on demand, from an unchanging snapshot.
-/// Their number and total size are computed in advance by a scan of the range. The results are the
-/// same as those of [RangeReader#read]. Used by one thread at a time.
+/// A large response can thus be streamed without being held in memory. Their number and total size
+/// are computed in advance by a scan of the range. The results are the same as those of
+/// [RangeReader#read]. Used by one thread at a time.
 interface RangeSource {
     /// Returns the number of keys in the range, regardless of the request's limit and filters.
     long count();

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// Every method except [#leaderChanged], [#logSyncing] and [#failed] runs on the Raft group's apply
 /// thread (Ratis' updater thread). No entry is applied while such a callback runs, so it must not
 /// block.
+///
+/// One log entry holds a batch of proposals. A proposal is a list of commands that one node
+/// submitted together, and its origin is a random number that identifies the process of that node.
 public interface ApplyListener {
     /// Returns whether `origin` marks a proposal of this node, in which case a local caller is
     /// waiting for its outcomes.

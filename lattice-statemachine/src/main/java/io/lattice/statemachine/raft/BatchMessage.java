@@ -9,9 +9,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 
-/// The Ratis message with which a leader submits a batch of commands to its own Raft log. It holds
-/// the encoded entry, and the parsed batch so that the leader need not parse what it has just
-/// encoded. It also tracks whether Ratis may have appended the entry.
+/// The Ratis message with which a leader submits a batch of commands to its own Raft log. The batch
+/// becomes one log entry, and can combine the commands of many clients. The message holds the
+/// encoded entry, and the parsed batch so that the leader need not parse what it has just encoded.
+/// It also tracks whether Ratis may have appended the entry. Until then, the leader can withdraw
+/// the batch and be sure that it never takes effect.
 ///
 /// The batch is appended in the term in which it was created, or not at all. A call into Ratis can
 /// stall while the node loses and regains leadership. Without this rule, the stalled batch could be

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 /// it creates a checkpoint (a point-in-time copy of the database that serves as the Raft snapshot),
 /// up to which the log can be purged.
 ///
-/// The apply thread only counts the applied work. Flushes and checkpoints run on a dedicated
-/// thread, one task at a time.
+/// The apply thread only counts the applied work. Periodic flushes and checkpoints run on a
+/// dedicated thread, one task at a time. The checkpoints that are needed when the store is opened
+/// or disk space is reclaimed are created on the calling thread.
 final class Checkpointer {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
 

@@ -5,7 +5,8 @@ import com.google.protobuf.CodedInputStream;
 import io.lattice.proto.command.CommandBatch;
 import java.io.IOException;
 
-/// Decodes the bytes of a Raft log entry into the batch of commands that a node proposed.
+/// Decodes the bytes of a Raft log entry into a batch of proposals. Each proposal holds the
+/// commands that one node submitted together.
 public final class CommandCodec {
     /// Protobuf recursion limit. A request can nest transactions up to the transaction limit, at
     /// two messages per level, inside a command and a batch. The gateway enforces its own, lower

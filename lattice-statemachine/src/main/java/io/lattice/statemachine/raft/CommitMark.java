@@ -17,10 +17,12 @@ import org.slf4j.LoggerFactory;
 ///
 /// The Raft log does not record its commit index, so a restarting node would have to learn it from
 /// a leader. With this file, the node immediately replays up to where it was when the process was
-/// killed. It thus never serves older state, even if there is no leader.
+/// killed. After a process crash it thus serves no older state than before, even if there is no
+/// leader.
 ///
 /// Recording an index costs only a memory write. The index survives a process crash, but after a
-/// power loss the file may hold an older one. Written by the apply thread.
+/// power loss the file may hold an older one. If the file system cannot map files, the node runs
+/// without the file and without this guarantee. Only the apply thread records indexes.
 final class CommitMark implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CommitMark.class);
     private static final ValueLayout.OfLong INDEX =

@@ -5,7 +5,8 @@ import io.lattice.statemachine.auth.TokenListener;
 /// Notifies a replaceable listener when applied log entries issue or revoke auth tokens.
 ///
 /// It drops tokens issued by entries that were already in the log when the process started. Those
-/// tokens are treated as invalid, because it is unknown how long they have been idle.
+/// tokens are treated as invalid, because it is unknown how long they have been idle. Revocations
+/// are always passed on.
 ///
 /// Only the apply thread may call its methods, except [#tell], which sets the listener.
 final class GivenTokens implements TokenListener {

@@ -42,8 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// The Ratis state machine of one Raft group. It applies committed batches of commands to a
-/// [StateStore] in log order. It also keeps checkpoints (point-in-time copies of the database),
-/// which are sent as snapshots to followers that are too far behind.
+/// [StateStore] in log order. Each log entry is one batch, which can combine the commands of many
+/// clients. It also keeps checkpoints (point-in-time copies of the database), which are sent as
+/// snapshots to followers that are too far behind.
 ///
 /// Entries are applied synchronously on the apply thread (Ratis' updater thread). Any failure there
 /// terminates the process through [ApplyListener#failed]. Otherwise Ratis would log the failure and

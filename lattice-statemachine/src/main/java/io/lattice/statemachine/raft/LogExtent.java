@@ -1,6 +1,8 @@
 package io.lattice.statemachine.raft;
 
-/// The range of entry indexes that the Raft log on disk contained when the process started.
+/// The range of entry indexes that the Raft log on disk contained when the process started. The
+/// state machine uses it at startup to detect a gap between its state and the log, and to tell
+/// replayed entries from later ones.
 ///
 /// @param first the index of the first entry, or -1 if the log was empty
 /// @param last the index of the last entry, or -1 if the log was empty

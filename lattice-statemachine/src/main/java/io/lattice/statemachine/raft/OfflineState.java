@@ -17,8 +17,10 @@ import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /// Rebuilds a Raft group's state while Ratis is not running the group, so that the state can seed
-/// another cluster. It applies the whole log to a copy of the state, and resets the copy's position
-/// to the start of a fresh log. Single-threaded.
+/// another cluster. This is how a node is forced to start a cluster of its own. It applies the
+/// whole log, including entries that are not known to be committed, to a copy of the state, and
+/// resets the copy's position to the start of a fresh log. The copy does not keep the replicated
+/// member list. All work runs on the calling thread.
 public final class OfflineState {
     private OfflineState() {}
 

@@ -7,11 +7,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /// Caches the live records (value and MVCC metadata) of recently read keys, so that repeated reads
-/// need no RocksDB lookup.
+/// need no RocksDB lookup. Records larger than 16 KiB are not cached.
 ///
 /// A hit is exactly what the store holds in the reader's view, the snapshot that it reads from.
-/// Each cached record is tagged with a log index. An entry's writes reach the cache before any view
-/// shows them, so a cached record is never stale for any view. A record that is newer than the
+/// Each cached record is tagged with a log index. A log entry's writes reach the cache before any
+/// view shows them, so a cached record is never stale for any view. A record that is newer than the
 /// reader's view, for example because its entry is still being applied, counts as a miss.
 ///
 /// Readers insert the records that they had to look up. The apply thread only replaces or removes

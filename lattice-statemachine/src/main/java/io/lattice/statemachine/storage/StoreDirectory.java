@@ -17,7 +17,8 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /// Checks, before a store is opened, that its directory holds either no database or a Lattice
-/// database.
+/// database. A database that RocksDB was still creating when the process died is accepted. Another
+/// application's database is refused, and so are table files without RocksDB's `CURRENT` file.
 final class StoreDirectory {
     private StoreDirectory() {}
 

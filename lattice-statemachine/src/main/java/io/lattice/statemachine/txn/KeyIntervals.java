@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// A set of keys, stored as half-open intervals `[begin, end)`. Overlapping intervals are merged
-/// when they are added, so a membership test is always a single tree lookup.
+/// when they are added, so a membership test is always a single tree lookup. [RequestChecks] uses
+/// it to detect a transaction that puts a key inside a range that it also deletes.
 final class KeyIntervals {
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();

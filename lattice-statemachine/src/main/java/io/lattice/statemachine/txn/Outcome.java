@@ -2,8 +2,9 @@ package io.lattice.statemachine.txn;
 
 import com.google.protobuf.Message;
 
-/// The result of applying one command from the Raft log. Whether the command takes effect is the
-/// same on every replica.
+/// The result of applying one command from the Raft log: [Applied] with a response, [Unanswered] if
+/// the command took effect but its response was too large to build at once, or [Refused] with an
+/// error. Whether the command takes effect is the same on every replica.
 public sealed interface Outcome {
     /// The outcome of a command that took effect.
     ///

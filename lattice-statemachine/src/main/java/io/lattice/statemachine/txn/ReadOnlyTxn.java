@@ -7,7 +7,8 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import java.util.List;
 
 /// A read-only transaction after its compares were evaluated: their result, and the Range requests
-/// that remain to be executed. See [RequestChecks#isReadOnly(TxnRequest)].
+/// that remain to be executed. A transaction is read-only if both of its branches contain only
+/// Range requests, and so no nested transaction. See [RequestChecks#isReadOnly(TxnRequest)].
 ///
 /// @param succeeded whether the compares held
 /// @param ranges the operations of the chosen branch, in order

@@ -5,9 +5,11 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the memory used by the responses to the commands of one log entry, which stay in memory
-/// until they are sent. If a command exceeds the budget, its response is abandoned and must be
-/// reconstructed later, off the apply thread. The budget never affects what is applied. Used only
-/// on the apply thread.
+/// until they are sent. An entry can hold many commands. Their responses may take 16 MiB together,
+/// and each may take 2 MiB and scan 2,000 keys.
+///
+/// If a command exceeds the budget, its response is abandoned and must be reconstructed later, off
+/// the apply thread. The budget never affects what is applied. Used only on the apply thread.
 public final class ResponseBudget {
     /// Limit for one command. A larger response is produced while its client reads it, so that it
     /// does not delay the apply thread.

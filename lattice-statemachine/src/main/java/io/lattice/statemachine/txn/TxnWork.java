@@ -15,10 +15,11 @@ import io.lattice.statemachine.storage.KeyCodec;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Estimates the work of applying a transaction, so that the gateway can delay or refuse an
-/// expensive one before it reaches the log. One unit is one scanned key or one KiB read, which
-/// takes about half a microsecond. Both branches count, since the state may change before the
-/// transaction is applied.
+/// Estimates the work of applying a transaction, so that the gateway (the layer that serves etcd's
+/// API) can delay or refuse an expensive one before it reaches the log. Commands are applied one at
+/// a time, so an expensive transaction delays all later writes of its Raft group. One unit is one
+/// scanned key or one KiB read, which takes about half a microsecond. Both branches count, since
+/// the state may change before the transaction is applied.
 ///
 /// The estimate has no effect on the result of applying the transaction. An instance is used by one
 /// thread at a time.

@@ -3,8 +3,9 @@ package io.lattice.statemachine.watch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A request to read past events for the unsynced watchers of one watch stream. It lists the
-/// watchers and the range of revisions to read.
+/// A request to read past events for the unsynced watchers of one watch stream. A watcher is
+/// unsynced while it is behind the newest revision, and synced while it receives events as they are
+/// applied. The request lists the watchers and the range of revisions to read.
 ///
 /// @param keyspace the keyspace (one tenant's key-value store) whose changes are read
 /// @param pending the watchers that must catch up; not empty

@@ -3,9 +3,11 @@ package io.lattice.statemachine.watch;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Collects one bounded round of past events for unsynced watchers. The caller offers events in
-/// revision order until a limit on bytes, revisions or scanned events is reached. A pass always
-/// ends between two revisions, never within one. Used by one thread.
+/// Collects one bounded round of past events for unsynced watchers, which are those that are behind
+/// the newest revision. The caller offers events in revision order until a limit on bytes,
+/// revisions or scanned events is reached. A pass always ends between two revisions, never within
+/// one. If one revision has too many events, the pass ends before it, and [LongRevision] reads that
+/// revision in fragments. Used by one thread.
 final class CatchUpPass {
     /// No revision.
     static final long NONE = -1;

@@ -3,13 +3,15 @@ package io.lattice.statemachine.watch;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The events to send to one watcher in one watch response: whole revisions, in order.
+/// The events to send to one watcher in one watch response: whole revisions, in order. The
+/// exception is a fragment from [LongRevision], which holds only a part of one very large revision.
 ///
 /// @param watcher the watcher that receives the events
 /// @param events the events; not empty
 /// @param revision the revision for the response header. All of the watcher's events up to it are
-///     in this batch or an earlier one. For a live batch it is the revision of the last event, and
-///     for a catch-up batch the newest revision
+///     in this batch or an earlier one, unless more fragments or catch-up batches follow. For a
+///     live batch or a fragment it is the revision of the last event, and for a catch-up batch
+///     normally the newest revision
 /// @param live whether the events were just applied, rather than read during catch-up
 public record EventBatch(Watcher watcher, List<WatchEvent> events, long revision, boolean live) {
     /// Returns a batch with only the first `count` events.

@@ -4,10 +4,10 @@ import io.lattice.statemachine.mvcc.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Reads past events from the store's MVCC history so that unsynced watchers can catch up, one
-/// bounded pass at a time. Each pass creates its own event objects, which are shared among its
-/// watchers but not with other streams. It may block on disk I/O, so it must not run on an event
-/// loop.
+/// Reads past events from the store's MVCC history so that unsynced watchers (those that are behind
+/// the newest revision) can catch up, one bounded pass at a time. Each pass creates its own event
+/// objects, which are shared among its watchers but not with other streams. It may block on disk
+/// I/O, so it must not run on an event loop.
 public final class HistoryReader {
     /// Limit on the events scanned in one pass, matching or not, so that a stream that matches few
     /// events does not monopolize the thread.

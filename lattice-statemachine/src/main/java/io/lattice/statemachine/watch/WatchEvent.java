@@ -7,9 +7,12 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import org.jspecify.annotations.Nullable;
 
-/// A watch event for one change of a key, shared by all streams that send it. The first stream that
-/// needs the event's protobuf encoding computes it, and the result is cached. The previous
-/// key-value (`prev_kv`) is also cached once it has been read. Thread-safe.
+/// A watch event for one change of a key, ready to be sent to watchers. An event for a change that
+/// was just applied is shared by all streams that send it. An event that is read from the store's
+/// history belongs to one stream.
+///
+/// The first stream that needs the event's protobuf encoding computes it, and the result is cached.
+/// The previous key-value (`prev_kv`) is also cached once it has been read. Thread-safe.
 public final class WatchEvent {
     /// Heap overhead of an event: this object, the change, array headers and its queue slots.
     private static final int OVERHEAD_BYTES = 160;

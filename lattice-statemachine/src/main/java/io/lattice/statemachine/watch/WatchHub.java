@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// reference to it once for each stream and matching range. Streams dequeue and send events on
 /// their own threads.
 ///
+/// Some changes are not queued: those of a very large deletion or log entry, and those that arrive
+/// in a leader's snapshot. The affected streams read them from the store's history instead.
+///
 /// One lock guards the hub and the queues of all streams. It is held only briefly: to match an
 /// entry, to dequeue events, or to add or remove a watcher. No disk read, encoding, sending or
 /// callback happens under it.

@@ -4,7 +4,8 @@ import io.lattice.statemachine.mvcc.Change;
 import io.lattice.statemachine.mvcc.KeyRange;
 
 /// One watch on a key or key range within a watch stream. It tracks the next revision to deliver
-/// and whether the watch is synced. Used only by the stream's thread, which also owns the
+/// and whether the watch is synced, which means that it receives events as they are applied and
+/// need not catch up from past events. Used only by the stream's thread, which also owns the
 /// [Subscriber].
 public final class Watcher {
     private final Spec spec;
