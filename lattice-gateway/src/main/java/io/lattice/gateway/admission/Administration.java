@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// changes, MoveLeader, Defragment and Downgrade. Immutable.
 ///
 /// @param identities the certificate identities in `admin.identities`. If the set is empty, the
-///     administrators are the clients of the default tenant, or of a cluster's only tenant
+///     administrators are the clients of the default tenant, or of a cluster's only tenant. The
+///     default tenant is the configured tenant for clients that no tenant lists
 /// @param defaultTenantOpen whether clients that no tenant lists may use the default tenant;
 ///     administrators always may
 public record Administration(Set<String> identities, boolean defaultTenantOpen) {

@@ -4,8 +4,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The configured value of each resource [Limit], for the node and for individual tenants.
-/// Immutable.
+/// The configured value of each resource [Limit], for the node and for individual tenants. A node
+/// limit that is not configured has a default, which for most limits grows with the heap. A tenant
+/// has a limit of its own only if one is configured; otherwise only its part of the node's limit
+/// ([Pool]) bounds it. Immutable.
 ///
 /// @param heapBytes the maximum heap size, from which the defaults are derived
 /// @param given the values that the configuration sets, by their full keys

@@ -5,7 +5,8 @@ import java.security.cert.X509Certificate;
 import java.util.HashSet;
 import java.util.Set;
 
-/// Extracts the identities of a client certificate. These are the common names of its subject, and
+/// Extracts the identities of a client certificate, which decide which tenants the client may use
+/// and whether it is an administrator. The identities are the common names of its subject, and
 /// those subject alternative names that are DNS names, IP addresses, URIs or email addresses.
 final class ClientIdentities {
     private static final Set<Integer> KINDS =

@@ -12,7 +12,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /// Refuses calls that were routed with a routing epoch other than their tenant's current one. The
-/// routing epoch is the version of the entry that assigns a tenant to a Raft group.
+/// routing epoch is the version of the entry that assigns a tenant to a Raft group. A mismatch
+/// means that the client and this node disagree about that entry, and the call fails with
+/// `FAILED_PRECONDITION`.
 ///
 /// A client sends the epoch in the call's metadata. A call without one, such as any call from an
 /// etcd client, is not checked. A stream is checked only when it starts.

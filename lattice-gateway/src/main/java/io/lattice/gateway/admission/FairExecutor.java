@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Schedules the tasks of several tenants fairly on a small number of threads. Each tenant's tasks
 /// start in submission order, and tenants with queued tasks are served round-robin. A running task
-/// cannot be preempted, so the threads per tenant are limited to leave some for other tenants.
+/// cannot be preempted, so the creator of the executor can limit the threads per tenant to leave
+/// some for other tenants. [#of] returns a tenant's queue, which is called its lane.
 ///
 /// The queue is bounded. Once `waitingMax` tasks are queued in total, a tenant that already has 64
 /// queued tasks is refused with [RejectedExecutionException].

@@ -9,8 +9,10 @@ import java.util.function.IntToLongFunction;
 ///
 /// Half of the limit is reserved for the tenants in equal parts, and they share the other half. A
 /// tenant can therefore always use its reserve, whatever the others hold, and a node's only tenant
-/// can use the whole limit. A tenant below its reserve is admitted even if the requested amount
-/// takes it past the reserve. Otherwise a reserve smaller than one request would be useless.
+/// can use the whole limit. The exception is a tenant for which a lower limit of its own is
+/// configured, which the tenant's [Share] enforces too. A tenant below its reserve is admitted even
+/// if the requested amount takes it past the reserve. Otherwise a reserve smaller than one request
+/// would be useless.
 ///
 /// Thread-safe and lock-free. Two callers that race for the last unit may both be refused.
 public final class Pool {

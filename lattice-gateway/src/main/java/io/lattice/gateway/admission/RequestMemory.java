@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
 /// Limits the memory that requests hold across all connections of a port. It counts request
 /// headers, bodies that are still arriving, and large requests that have no response yet.
 ///
-/// A tenant may hold only a multiple of the memory that it leaves free, so some is always left for
-/// the next tenant, however many there are. A tenant on its own can use two thirds of the memory
-/// for large requests and three quarters for small ones. Clients without a tenant share one fifth.
-/// A request that does not fit is refused.
+/// Each tenant may use only a fraction of the memory that the other tenants do not hold, so some is
+/// always left for the next tenant, however many there are. The fraction is two thirds when a large
+/// request (over 64 KiB) needs memory, and three quarters when a small one does. Clients that
+/// belong to no tenant count as one tenant, with a fraction of one fifth. A request that does not
+/// fit is refused.
 ///
 /// Thread-safe.
 public final class RequestMemory extends ServerTransportFilter {

@@ -7,7 +7,8 @@ import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
 import org.jspecify.annotations.Nullable;
 
-/// A tenant as seen by the code that handles its calls: its routing, policies and usage. Immutable
+/// A tenant as seen by the code that handles its calls: its routing, policies and usage. A tenant
+/// is an isolated user of the cluster, with its own keys, revisions, leases and users. Immutable
 /// except for the meter.
 ///
 /// @param name the tenant's name, unique in the cluster

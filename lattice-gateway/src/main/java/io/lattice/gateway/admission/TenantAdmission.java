@@ -32,17 +32,20 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// A gRPC interceptor that assigns each call to a tenant and enforces the tenant's rate quota.
+/// A gRPC interceptor that assigns each call to a tenant and enforces the tenant's rate quota. It
+/// also refuses a call if its tenant is inactive, if its routing is outdated ([EpochCheck]), or if
+/// it is administrative and the client is no administrator ([Administration]). Calls of gRPC's
+/// health service have no tenant and bypass all of this.
 ///
 /// A connection's identity is determined once, after its handshake. The tenants that it may use are
 /// computed once per manifest (the control plane's description of the tenants), and each call only
 /// selects one of them. A forbidden tenant and a nonexistent tenant produce the same error.
 ///
-/// Every call counts as one request when its headers arrive. LeaseKeepAlive is exempt, because a
-/// tenant over its quota would otherwise lose its leases too. The byte quota counts the requests
-/// and responses of calls with a single request. Snapshot is exempt, because saving one would block
-/// the tenant's other calls for a long time. The `rpc` package throttles the messages of client
-/// streams.
+/// The quota limits requests per second and bytes per second. A call counts as one request when its
+/// headers arrive. LeaseKeepAlive is exempt, because a tenant over its quota would otherwise lose
+/// its leases too. The byte quota counts the requests and responses of calls with a single request.
+/// Snapshot is exempt, because saving one would block the tenant's other calls for a long time. The
+/// `rpc` package throttles the messages of client streams.
 ///
 /// Thread-safe. Runs on the event loops.
 public final class TenantAdmission extends ServerTransportFilter implements ServerInterceptor {

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Rate-limits one tenant on this node, by requests per second and by request and response bytes
 /// per second. Each rate has a token bucket that holds one second's worth and refills continuously.
+/// A rate of 0 means unlimited. Lease keepalives have a separate bucket, whose rate grows with the
+/// tenant's number of leases.
 ///
 /// The byte bucket may go negative, because a response, or a request larger than the bucket, cannot
 /// be split. The tenant then has to wait until the bucket has refilled.

@@ -6,7 +6,8 @@ import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Assigns request IDs to calls, so that the server's and the client's log entries for one call can
-/// be correlated. Thread-safe.
+/// be correlated. A call keeps the ID in its `x-request-id` metadata if that has 1 to 64
+/// characters, and otherwise gets a generated one. Thread-safe.
 public final class RequestIds {
     /// The header in which a client supplies its own request ID.
     private static final Metadata.Key<String> GIVEN =

@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
 /// attaches the caller's [Credentials] to each call, and refuses the call if the user lacks the
 /// method's [RequiredRole]. It checks no credentials for tenants that have authentication disabled.
 /// Runs on the call's event loop.
+///
+/// A simple token ([SimpleTokens]) contains the log index of its login. If this node has not
+/// applied that index yet, the call normally waits until the node has caught up. The interceptor
+/// also ends an open stream, other than a keepalive stream, when its user loses a permission
+/// ([StreamAccess]).
 public final class AuthGate implements ServerInterceptor {
     /// etcd's error text. A proxy presents one certificate for all its clients, and they must not
     /// be authenticated as that certificate's user.

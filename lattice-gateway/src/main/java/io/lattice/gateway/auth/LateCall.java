@@ -6,9 +6,9 @@ import io.grpc.ServerCall;
 import io.lattice.gateway.wire.StreamControl;
 import java.util.function.Supplier;
 
-/// Wraps a gRPC call whose start is deferred until this node has caught up with the call's auth
-/// token. The call's [StreamControl] can only be obtained while the call is arriving, so the
-/// constructor captures it for later use.
+/// Wraps a gRPC call whose start is deferred until this node has applied the log entry that issued
+/// the call's auth token (see [AuthGate]). The call's [StreamControl] can only be obtained while
+/// the call is arriving, so the constructor captures it for later use.
 final class LateCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final Attributes attributes;
 

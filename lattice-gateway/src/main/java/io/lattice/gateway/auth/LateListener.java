@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A gRPC call listener for a call whose start is deferred. It buffers the call's events and
+/// A gRPC call listener for a call whose start is deferred until this node has applied the log
+/// entry that issued the call's auth token (see [AuthGate]). It buffers the call's events and
 /// replays them to the service once the call starts. The buffer stays small, because no request is
 /// read until a service asks for it. Confined to the call's event loop.
 final class LateListener<Q> extends ServerCall.Listener<Q> {

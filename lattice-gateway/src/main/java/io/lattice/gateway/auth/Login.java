@@ -21,8 +21,10 @@ import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 
 /// Implements the Authenticate call, which exchanges a user name and password for a token. The
-/// password is verified on this node against the current auth state. If that state changes before a
-/// simple token's login command is applied, the password is verified again.
+/// password is verified on this node against the current auth state. A JSON Web Token
+/// ([SignedTokens]) is then signed locally, whereas a simple token ([SimpleTokens]) is issued by
+/// proposing a login command to Raft. If users or roles change before that command is applied, the
+/// password is verified again, for at most ten attempts in all.
 final class Login {
     private static final int ATTEMPTS_MAX = 10;
 

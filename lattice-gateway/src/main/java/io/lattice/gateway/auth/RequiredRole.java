@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The privilege that a caller needs for a gRPC method while authentication is enabled.
+/// The privilege that a caller needs for a gRPC method while authentication is enabled. [AuthGate]
+/// checks it before the service receives the request. This is only the first check: permissions on
+/// keys, and those for the Auth service, are checked when the request is served. A method that is
+/// not listed here requires the root role.
 enum RequiredRole {
     /// No check up front. The method is open to all callers, or it accesses keys or users and is
     /// authorized against the state that serves it.

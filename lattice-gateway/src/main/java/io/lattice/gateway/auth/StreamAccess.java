@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Detects that the user of an open stream has lost a permission that the stream may rely on, and
-/// supplies the status to end the stream with. The status is UNAVAILABLE, so clients reopen the
-/// stream and each watcher is authorized again.
+/// Detects that the user of an open stream has lost a permission that the stream may rely on, or
+/// that authentication was enabled under a stream whose user lacks the root role, and supplies the
+/// status to end the stream with. The status is UNAVAILABLE, so clients reopen the stream and each
+/// watcher is authorized again.
 ///
 /// Thread-safe. A check costs one comparison while users and roles do not change.
 final class StreamAccess implements Supplier<@Nullable Status> {

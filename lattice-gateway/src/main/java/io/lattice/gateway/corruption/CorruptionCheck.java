@@ -27,10 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Detects data corruption by comparing hashes of the data that the members of a Raft group store,
-/// like etcd's corruption checks. It compares at two times:
+/// like etcd's corruption checks. It compares at two times, each of which can be disabled:
 ///
 /// - Before this node serves the group. If the node's data differs from another member's and no
-///   majority shares its hash, the node remains a voter but does not serve clients.
+///   majority shares its hash, the node remains a voter but does not serve clients. This comparison
+///   stops after about two seconds, so it may cover only part of the data.
 /// - Periodically while this node is the leader, in rounds that cover all data. The leader raises
 ///   the tenant's CORRUPT alarm for each member that differs from the majority. If there is no
 ///   majority, it raises the alarm for member ID 0, which stands for the whole cluster.

@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Computes and collects the hashes for the corruption check. It hashes a part of a tenant's data
-/// on this node when another member requests it, and it gathers all members' hashes of a part when
-/// this node runs the comparison.
+/// Computes and collects the hashes for the [CorruptionCheck]. The check compares a tenant's data
+/// in parts of bounded size: a range of keys, a range of the history, or the users and roles. It
+/// hashes a part of a tenant's data on this node when another member requests it, and it gathers
+/// all members' hashes of a part when this node runs the comparison.
 ///
 /// Only one thread runs comparisons. Requests from other members are served on any thread.
 final class MemberHashes implements DataHasher {

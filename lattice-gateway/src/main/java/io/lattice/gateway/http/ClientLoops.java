@@ -14,8 +14,8 @@ import java.util.concurrent.ThreadFactory;
 
 /// The dedicated netty event loops of the client port. By default gRPC would share event loops with
 /// the Raft port and the connections between nodes, which could deadlock. A client request may
-/// block on a Ratis lock whose holder is waiting for votes, so the votes must arrive on another
-/// loop.
+/// block on a lock in Ratis (the Raft library) whose holder is waiting for votes, so the votes must
+/// arrive on another loop.
 ///
 /// @param acceptor accepts connections, even while the other loops are blocked
 record ClientLoops(EventLoopGroup acceptor, EventLoopGroup connections) {

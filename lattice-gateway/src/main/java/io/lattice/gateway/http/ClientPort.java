@@ -31,8 +31,9 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// The server for client traffic. It serves gRPC, the JSON gateway, and the health and version
-/// endpoints on one or more addresses, with TLS or in plaintext. It runs on dedicated event loops.
+/// The server for client traffic. It serves gRPC, the JSON gateway, the health and version
+/// endpoints and optionally `/metrics`, on one or more addresses, with TLS or in plaintext. It runs
+/// on dedicated event loops.
 ///
 /// The JSON gateway calls the same intercepted services as gRPC, so every interceptor applies to
 /// both.

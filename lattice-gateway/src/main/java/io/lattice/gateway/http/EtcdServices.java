@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Lists the descriptors of the client port's gRPC services, including those that respond with
-/// Unimplemented.
+/// Unimplemented. The JSON gateway derives its HTTP paths from them.
 public final class EtcdServices {
     /// etcd's API, which the JSON gateway serves too.
     static final List<ServiceDescriptor> API =

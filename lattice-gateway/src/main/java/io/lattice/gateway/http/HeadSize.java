@@ -2,8 +2,9 @@ package io.lattice.gateway.http;
 
 import java.util.Map;
 
-/// Estimates the heap that a request's headers use, and how much of it counts against the request
-/// memory limit. Each connection has a small allowance that is not counted.
+/// Estimates the heap that a request's headers use, and how much of it counts against the port's
+/// limit on memory for requests. The first 4 KiB of a request's headers are not counted. On HTTP/2,
+/// that allowance applies only while the connection has at most two open streams.
 final class HeadSize {
     /// The heap overhead of one header line, excluding its text.
     private static final int LINE_BYTES = 128;

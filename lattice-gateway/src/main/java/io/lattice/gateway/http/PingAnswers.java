@@ -11,8 +11,9 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.util.concurrent.TimeUnit;
 
 /// Delays the acknowledgement of an HTTP/2 PING, so that it is sent together with the response to
-/// the request that accompanied the ping. Go clients ping with nearly every request, and a separate
-/// packet for the acknowledgement costs as much as the response's packet.
+/// the request that accompanied the ping. The delay is at most 200 ms, and the ping of an idle
+/// client is normally acknowledged at once. Go clients ping with nearly every request, and a
+/// separate packet for the acknowledgement costs as much as the response's packet.
 ///
 /// This is an outbound netty handler that sees encoded HTTP/2 frames. It is confined to the
 /// connection's event loop.

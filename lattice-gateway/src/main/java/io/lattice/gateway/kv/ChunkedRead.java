@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A read that produces its response incrementally, as the client reads it. The read claims memory,
-/// opens a view (a consistent snapshot) of the store, and then sends one part whenever the
+/// A read that produces its response incrementally, as the client reads it. The read reserves
+/// memory in the node's budget for unread responses ([ResponseMemory]) and waits if none is free.
+/// It then opens a view (a consistent snapshot) of the store, and sends one part whenever the
 /// transport is writable. It works in steps and holds no thread between them.
 ///
 /// Steps run one at a time on the tenant's lane, which is its queue in the thread pool for long

@@ -52,9 +52,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Implements etcd's KV gRPC service (`etcdserverpb.KV`). Writes are proposed to Raft. Reads wait
-/// for a read index unless they are serializable. Each call operates on its tenant's keyspace, the
-/// isolated set of keys and revisions that belongs to that tenant.
+/// Implements etcd's KV gRPC service (`etcdserverpb.KV`). Writes are proposed to Raft. Reads,
+/// including read-only transactions, wait for a read index unless they are serializable. Each call
+/// operates on its tenant's keyspace, the isolated set of keys and revisions that belongs to that
+/// tenant.
 public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final GroupHandle group;
     private final RequestLimits limits;

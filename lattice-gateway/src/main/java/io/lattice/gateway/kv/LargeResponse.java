@@ -5,9 +5,10 @@ import io.lattice.gateway.wire.StreamControl;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Counts a write's large response against the tenant's response memory until the client has read
-/// it. The response already exists once the write is applied, so it cannot wait for memory.
-/// Thread-safe.
+/// Counts a write's large response (64 KiB or more, such as one with previous values) against the
+/// tenant's budget for unread responses ([ResponseMemory]) until the client has read it. If the
+/// client takes too long while that memory is needed, its stream is reset. The response already
+/// exists once the write is applied, so it cannot wait for memory. Thread-safe.
 final class LargeResponse {
     /// Smaller responses are not counted.
     private static final int BYTES_MIN = 64 << 10;

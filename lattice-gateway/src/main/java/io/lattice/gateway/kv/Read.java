@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves one read call and chooses how to produce its response. A single key that is in memory is
 /// read on the current thread. All other reads run on the scan threads, the pool for reads that may
-/// take long. There, a small response is built in one piece, and a large one is built incrementally
-/// as the client reads it.
+/// take long. There, a response of up to about 1 MiB is built in one piece. A larger response, or
+/// one for which the tenant's budget for unread responses has no room, is built incrementally as
+/// the client reads it ([ChunkedRead]).
 ///
 /// @param <A> the response type
 final class Read<A extends MessageLite> {

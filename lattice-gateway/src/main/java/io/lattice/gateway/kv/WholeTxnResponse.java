@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /// Builds the response of a transaction after it was applied, when the apply thread skipped
-/// building it. This class serves only calls from other services of this node. Their responses are
+/// building it. The apply thread does so when the response is too large or too slow to build,
+/// because other writes would have to wait. This class builds the response in one piece on the
+/// thread pool for long reads. It serves only in-process calls from other services of this node;
+/// remote clients get theirs through [ChunkedUnaryRead]. The responses of in-process calls are
 /// small even if they need a long scan, for example to find the first waiter of a lock.
 final class WholeTxnResponse {
     private WholeTxnResponse() {}

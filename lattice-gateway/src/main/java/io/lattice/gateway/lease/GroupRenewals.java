@@ -31,9 +31,11 @@ import java.util.function.IntFunction;
 /// A hundred thousand keepalives therefore cost only a few entries. A client renews its lease only
 /// every few seconds, so it does not notice the delay.
 ///
-/// The leader always proposes its own batch and never passes it to another node for batching. This
-/// keeps nodes from waiting for each other when leadership moves. If the leader does not renew a
-/// node's batch, that node proposes the batch itself.
+/// A second-stage batch is always proposed directly, even if its node has lost the leadership in
+/// the meantime. It is never passed to another node for more batching, which keeps nodes from
+/// waiting for each other. If the leader does not confirm a first-stage batch within two seconds,
+/// or cannot decide it, the sending node submits that batch as an ordinary proposal. If the leader
+/// refuses the batch as overload, the renewals fail.
 ///
 /// Thread-safe.
 public final class GroupRenewals {

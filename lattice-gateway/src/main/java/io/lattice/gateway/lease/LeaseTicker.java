@@ -22,7 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /// Proposes lease ticks while this node is the leader. A tick is a Raft command that advances the
 /// replicated clock by which leases expire; see [TickMeter]. Ticks are proposed while leases exist,
-/// or while keys of revoked leases remain to be deleted. At most one tick is in flight.
+/// or while a sweep is unfinished. A sweep is a large deletion, such as that of a revoked lease's
+/// keys, which clients see at once but which later ticks write in steps. At most one tick is in
+/// flight.
 ///
 /// A scheduler thread polls whether a tick is due. It polls less often when none can be due, that
 /// is, on a follower or without leases. While expired leases wait to be revoked, it polls again as

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Batches one tenant's lease renewals into commands. Renewals that arrive while a command is in
 /// flight, or within a configured pause after it was sent, go into the next command. A command
-/// lists each lease once.
+/// lists each lease once. At most one command is in flight, and a full batch (4,096 renewals) does
+/// not wait for the pause.
 ///
 /// Repeating a renewal is harmless, so a renewal is retried until its timeout in two cases:
 ///

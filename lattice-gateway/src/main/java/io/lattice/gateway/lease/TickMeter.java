@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// granted or renewed before a tick was applied, and that later ticks expire, has lived for at
 /// least its TTL.
 ///
-/// Let p be the time at which a tick was measured, and a the time at which it was applied on this
-/// node. Leases that precede the tick in the log were applied by time a. Their TTL counts from the
-/// previous tick plus an allowance X, which is extra time that every lease gets on top of its TTL.
-/// Later ticks carry the time elapsed since this tick's base:
+/// The following argument shows why. Let p be the time at which a tick was measured, and a the time
+/// at which it was applied on this node. Leases that precede the tick in the log were applied by
+/// time a. Their TTL counts from the previous tick plus an allowance X, which is extra time that
+/// every lease gets on top of its TTL. Later ticks carry the time elapsed since this tick's base:
 ///
 ///     base = max(p, a - (X - e))
 ///

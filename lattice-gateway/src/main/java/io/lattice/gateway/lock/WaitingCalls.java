@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /// Runs lock and election calls, which may wait for a long time. Each call gets a virtual thread,
 /// which is interrupted when the client goes away or the node stops. A call that has to wait
-/// occupies a place, which is one of its tenant's limited slots for waiting calls. Thread-safe.
+/// occupies a place, which is one of its tenant's limited slots for waiting calls. A call that
+/// retains much data occupies several places, and a call that gets no place fails. Thread-safe.
 public final class WaitingCalls {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingCalls.class);
 

@@ -35,8 +35,9 @@ import java.util.function.Supplier;
 /// Implements etcd's Cluster gRPC service (`etcdserverpb.Cluster`), which lists and changes the
 /// members. As in etcd, its response headers carry no revision.
 ///
-/// If the cluster has a control plane, the control plane's manifest (its declared cluster
-/// configuration) defines the members, and this service refuses membership changes.
+/// A cluster may have a control plane, which is an optional service that manages its nodes. In that
+/// case the control plane's manifest (its declared cluster configuration) defines the members, and
+/// this service refuses membership changes.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private static final Status IN_MANIFEST =
             Status.FAILED_PRECONDITION.withDescription(

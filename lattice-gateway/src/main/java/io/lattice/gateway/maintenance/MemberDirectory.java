@@ -11,8 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Provides the cluster's membership as clients see it. The source is the agreed member list in the
-/// replicated state. If that list is empty, the source is the Raft configuration.
+/// Provides the cluster's membership as clients see it. The source is the agreed member list: the
+/// list in the replicated state that etcd's membership calls change, and that the Raft
+/// configuration then follows ([MemberChanges]). If that list is empty, as it is before the first
+/// such change, the source is the Raft configuration.
 record MemberDirectory(GroupHandle raft) {
     /// Returns the current members.
     AgreedMembers members() {

@@ -13,6 +13,9 @@ import java.util.concurrent.TimeUnit;
 /// are those of `mayAddMember` and `mayRemoveMember` in etcd's `server/etcdserver/server.go`, with
 /// one difference. etcd requires each peer connection to be 5 s old. Lattice requires this node to
 /// have had the Raft group open for 5 s, and it probes the members.
+///
+/// Only additions and removals are checked. If strict checking (etcd's `--strict-reconfig-check`)
+/// is disabled, every change is allowed.
 final class MemberHealth {
     /// Timeout for a probe, which takes a member almost no work.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A gRPC interceptor that refuses requests that store data while [SpaceKeeper] finds their tenant
 /// over its storage quota. It refuses the same requests as the NOSPACE alarm, but does so whether
-/// or not that alarm is active. Thread-safe.
+/// or not that alarm is active, because a tenant can disarm its own alarm. The requests are Put, a
+/// Txn that contains a put, LeaseGrant, Lock, Campaign and Proclaim. Reads and deletions pass.
+/// Thread-safe.
 public record SpaceGate(SpaceKeeper space) implements ServerInterceptor {
     private static final Set<String> STORING =
             Set.of(

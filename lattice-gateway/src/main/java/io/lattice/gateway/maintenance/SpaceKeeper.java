@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Measures how much each tenant of a Raft group stores on this node, and enforces the tenant's
-/// storage quota.
+/// storage quota. Tenants without a quota are not measured.
 ///
 /// The size differs between replicas, so a replica must not use its own measurement to refuse a
 /// write while applying it. Instead, the leader raises the replicated NOSPACE alarm based on its
@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
 /// While a tenant is over its quota, a node reclaims the tenant's disk space after each compaction,
 /// because only administrators may defragment. A follower's disk may simply hold more garbage than
 /// the leader's. A follower therefore reclaims space before it trusts its own measurement, unless
-/// the alarm confirms the measurement.
+/// the alarm confirms the measurement. If the tenant's policy asks for automatic recovery, the
+/// leader clears the alarm once the tenant stores at most 90% of its quota.
 ///
 /// [#poll] must be called by one thread at a time. Reclaiming runs on a thread of its own.
 public final class SpaceKeeper implements AutoCloseable {

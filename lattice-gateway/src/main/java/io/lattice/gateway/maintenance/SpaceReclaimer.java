@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Reclaims the disk space of a tenant's deleted and compacted data on this node, on demand.
-/// RocksDB also reclaims that space in the background, but only eventually.
+/// Reclaims the disk space of a tenant's deleted and compacted data on this node, on demand: for a
+/// `Defragment` call, or when [SpaceKeeper] finds the tenant over its quota. RocksDB also reclaims
+/// that space in the background, but only eventually.
 ///
 /// Thread-safe.
 public final class SpaceReclaimer {

@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// - It throttles the messages of a client stream to the tenant's rate.
 /// - It ends a long-lived call when the client loses access to the tenant.
 ///
-/// It runs directly after [TenantAdmission]. Thread-safe. Calls start on the event loops.
+/// gRPC's health calls have no tenant: unary ones are not limited, and their streams have a
+/// separate limit. The interceptor runs directly after [TenantAdmission]. Thread-safe. Calls start
+/// on the event loops.
 public final class CallLimits implements ServerInterceptor {
     /// The unary methods that may wait without a time limit.
     private static final Set<String> WAITING =

@@ -12,7 +12,8 @@ import java.util.function.LongConsumer;
 /// @param <T> the response type of the call and of its command
 /// @param applied receives the response if the command was applied
 /// @param unanswered builds and sends the response if the command was applied without producing
-///     one; it receives the latest revision before the command
+///     one, which happens when the response is too expensive to build on the apply thread; it
+///     receives the latest revision before the command
 public record CommandResponder<T>(Reply<T> reply, Consumer<T> applied, LongConsumer unanswered)
         implements Proposer.Completion {
     /// Creates a responder for a command whose response is small, and so is built during apply.

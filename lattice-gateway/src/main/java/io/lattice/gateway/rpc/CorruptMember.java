@@ -20,8 +20,10 @@ import org.slf4j.LoggerFactory;
 
 /// A gRPC interceptor that keeps this member from serving a tenant's data while the tenant's
 /// CORRUPT alarm names this member. Calls fail with `UNAVAILABLE`, so that clients move to another
-/// endpoint. Calls that only write are let through, because every member refuses them with etcd's
-/// error when it applies them.
+/// endpoint. Open streams are ended too. Put, DeleteRange, Compact and the lease calls that write
+/// (grant, keepalive, revoke) are let through, because they return no data of this member. When
+/// they are applied, every member refuses those that the alarm forbids with etcd's error. A Txn is
+/// not let through, because it may read.
 ///
 /// Thread-safe. The check costs one map lookup per call.
 public final class CorruptMember implements ServerInterceptor {

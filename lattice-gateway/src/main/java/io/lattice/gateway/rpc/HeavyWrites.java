@@ -18,12 +18,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Queues and proposes one tenant's expensive writes (those that may take long to apply), within
-/// the [WorkLimits].
+/// the [WorkLimits]. One thread applies the writes of all tenants of a Raft group, and one log
+/// entry batches many proposals. An entry full of expensive writes would therefore delay every
+/// write behind it.
 ///
 /// A write waits until little of the tenant's work is in flight, so that no log entry contains much
 /// of that work. Its cost is estimated only then, against a state close to the one in which it will
-/// be applied. A write above the limit is refused. A large write is rate-limited: it leaves the
-/// queue until the tenant's rate allows it, and is then estimated again.
+/// be applied. A write whose cost exceeds the limit for one write is refused, and so is a write
+/// that finds the queue full or waits past its timeout.
+///
+/// If tenants share the group and a rate of work is set, costly writes are also rate-limited. Such
+/// a write leaves the queue until the tenant's rate allows it, and is then estimated again. It is
+/// refused if that would take more than 15 seconds.
 ///
 /// Thread-safe. Estimates run one at a time on the tenant's scan threads (the pool for long reads).
 final class HeavyWrites {

@@ -7,8 +7,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
-/// Counts the nested messages and list elements of an encoded message, without building them. An
-/// element can take two bytes on the wire and thirty times as much on the heap.
+/// Counts the nested messages and list elements of an encoded message, without building them, so
+/// that [CheckedRequests] can refuse a request with too many before parsing it. An element can take
+/// two bytes on the wire and thirty times as much on the heap.
 final class MessageElements {
     private MessageElements() {}
 

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// Wraps a client-streaming call and counts its messages against the tenant's rate limit. While the
 /// tenant is over the limit, the stream reads no further messages, so that flow control applies
 /// backpressure to the client. Refusing a message instead would end all watchers or keepalives on
-/// the stream.
+/// the stream. Keepalives count against a separate rate, which grows with the tenant's number of
+/// leases.
 ///
 /// The service may request messages from any thread. The call's listener runs on the event loop.
 final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {

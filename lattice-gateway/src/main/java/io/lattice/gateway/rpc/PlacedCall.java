@@ -11,11 +11,14 @@ import io.lattice.gateway.admission.Share;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 
 /// Wraps a gRPC call so that it holds a place (one of its tenant's slots for concurrent calls or
-/// streams) until the transport has finished with it. Until then, the call's latest response counts
-/// as unread against the tenant's response memory.
+/// streams) until the transport has finished with it. The call is refused if no place is free. Its
+/// latest response, if larger than 1 KiB, counts against the tenant's budget for unread responses
+/// ([ResponseMemory]) until the call ends or its stream is writable again. The KV service counts
+/// its responses of 64 KiB or more itself.
 ///
-/// A response is dropped if the tenant's unread responses far exceed its share of that memory,
-/// because a response that already exists cannot wait for memory.
+/// A response that already exists cannot wait for memory. If the tenant's unread responses exceed
+/// twice its share of the budget, a response larger than 1 KiB is therefore dropped. The call then
+/// fails with `RESOURCE_EXHAUSTED`, although its request was served.
 ///
 /// The service may send from any thread, but from only one at a time. The call's listener runs on
 /// the event loop.

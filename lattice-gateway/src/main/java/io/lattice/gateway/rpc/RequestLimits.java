@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 /// @param timeout how long a request may wait for consensus
 /// @param txnWork the maximum work to apply one write; 0 selects a default that depends on whether
 ///     tenants share the Raft group
-/// @param txnWorkPerSecond the maximum work per second for a tenant's expensive writes; 0 means
-///     unlimited
+/// @param txnWorkPerSecond the maximum work per second for a tenant's expensive writes, enforced
+///     only while tenants share the group; 0 means unlimited
 /// @param sharedGroup reports whether the group holds more than one tenant
 public record RequestLimits(
         int requestBytes,

@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// Code that produces a large response claims memory first. If none is free, the claim waits behind
 /// the tenant's earlier claims. The limits on calls and streams bound the number of waiting claims.
 /// A client that stops reading is cut off after a timeout, which is shorter while its memory is
-/// needed.
+/// needed: by default 10 seconds instead of 5 minutes. A response that already exists, such as that
+/// of a write, cannot wait and is counted even beyond the budget. The client of such a response, or
+/// of a watch stream, is cut off only while its memory is needed.
 ///
 /// Thread-safe. Holders of claims are notified without a lock held, on threads that have other work
 /// to do.

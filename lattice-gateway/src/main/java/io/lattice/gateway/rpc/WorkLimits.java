@@ -5,7 +5,8 @@ import io.lattice.statemachine.txn.TxnWork;
 /// Provides the limits on the cost of applying writes, in the units of [TxnWork] (one key scanned
 /// or one KiB read). A single thread applies the writes of all tenants of a Raft group, so the
 /// limits are tight when tenants share a group. For a tenant that has a group to itself, the limits
-/// only prevent it from stalling the group.
+/// only prevent it from stalling the group. A configured limit for one write (`limits.txn_work`)
+/// applies in both cases.
 final class WorkLimits {
     /// About 0.1 s of applying.
     private static final long SHARED_MAX = 250_000;

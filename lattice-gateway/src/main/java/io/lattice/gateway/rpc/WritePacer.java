@@ -7,8 +7,10 @@ import io.lattice.raft.write.Proposer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Proposes the writes of a group's clients. A write that may take long to apply goes through its
-/// tenant's [HeavyWrites]; all others go straight to the proposer. Thread-safe.
+/// Proposes the writes of a Raft group's clients, and keeps one tenant's expensive writes from
+/// occupying the single thread that applies the writes of all tenants. A write that may take long
+/// to apply goes through its tenant's [HeavyWrites]; all others go straight to the proposer.
+/// Thread-safe.
 public final class WritePacer {
     private final GroupHandle group;
     private final RequestLimits limits;

@@ -21,9 +21,11 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Estimates how long a command takes to apply, in the units of [TxnWork]. Three things can take
-/// long: the operations of a transaction, the check of a user's permissions against the keys of a
-/// lease, and a change of users or roles, which copies all of them. Used by one thread at a time.
+/// Estimates how long a command takes to apply, in the units of [TxnWork] (one key scanned or one
+/// KiB read), so that [HeavyWrites] can delay or refuse it before it is proposed. Three things can
+/// take long: the operations of a transaction, the check of a user's permissions against the keys
+/// of a lease, and a change of users or roles, which copies all of them. Used by one thread at a
+/// time.
 final class WriteWork {
     /// Four times the usual cost of a unit, so that a slow or cold node does not refuse too early.
     private static final long UNIT_NANOS = 2_000;

@@ -9,7 +9,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /// A transport filter that stores the common name of the client's certificate in the connection's
-/// attributes, once per connection.
+/// attributes, once per connection. As in etcd, authentication can use that name as the user name
+/// of a call that has no token.
 public final class ClientName extends ServerTransportFilter {
     /// The attribute that holds the common name. If there are several, it holds the last one, as in
     /// Go. It is empty if the certificate has no common name, and absent if there is no

@@ -6,7 +6,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /// Looks up symbols in the symbol table of a 64-bit little-endian ELF library, including symbols
-/// that the library does not export. The offsets are those of the System V ABI.
+/// that the library does not export. [SignatureSchemes] uses it to find a function in netty's
+/// BoringSSL library. The offsets are those of the System V ABI.
 final class ElfSymbols {
     private static final int SECTIONS_AT = 0x28;
     private static final int SECTION_COUNT_AT = 0x3c;

@@ -22,7 +22,9 @@ import javax.net.ssl.TrustManager;
 /// Holds the server-side TLS context of a listening port and supports certificate rotation. Each
 /// incoming connection uses the latest context, and established connections are not affected by a
 /// swap. A certificate that a client presents must be valid and chain up to the CA, or the
-/// handshake fails. Thread-safe.
+/// handshake fails; if no CA is configured, any certificate is accepted. The port for nodes
+/// requires a certificate in the handshake. The client port does not: where one is required,
+/// [CertificateRequired] refuses the calls instead. Thread-safe.
 ///
 /// A swap builds a fresh context instead of modifying the existing one, for two reasons. The old
 /// context's session tickets would let clients resume without another certificate check. It would

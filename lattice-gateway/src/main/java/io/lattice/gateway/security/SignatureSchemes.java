@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Makes BoringSSL accept peers whose keys are P-521 or Ed25519, as Go's TLS does. BoringSSL can
-/// verify both, but only after a call that netty neither wraps nor exports, so the function is found
-/// in the library's symbol table. Where that fails, the JDK's slower TLS is used instead.
+/// verify both, but only after a call that netty neither wraps nor exports, so the function is
+/// found in the library's symbol table. Where that fails, the JDK's slower TLS is used instead. It
+/// is also used if this node's own key is Ed25519.
 ///
 /// Thread-safe.
 public final class SignatureSchemes {

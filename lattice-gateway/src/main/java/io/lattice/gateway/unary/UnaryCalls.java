@@ -24,9 +24,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// An HTTP/2 frame listener that selects the calls for the fast path, which serves unary calls
-/// without grpc-java's transport. A call qualifies if its whole request is in one DATA frame that
-/// was read together with its headers. The headers are held back until that is known. All other
-/// frames are passed to the previously installed listener.
+/// without grpc-java's transport. A call qualifies if its method is in [UnaryMethods], and its
+/// whole, uncompressed request is in one DATA frame that was read together with its headers. The
+/// headers are held back until that is known. All other frames are passed to the previously
+/// installed listener.
 ///
 /// Confined to the connection's event loop.
 public final class UnaryCalls extends Http2FrameListenerDecorator {

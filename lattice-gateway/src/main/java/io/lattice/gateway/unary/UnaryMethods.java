@@ -18,7 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The table of unary gRPC methods that may use the fast path, which serves calls directly from
-/// HTTP/2 frames. All connections of a port share it. Immutable.
+/// HTTP/2 frames to avoid the overhead of grpc-java's transport. The client port registers only the
+/// methods of the KV service. All connections of a port share it. Immutable.
 public final class UnaryMethods {
     private static final AsciiString GRPC = AsciiString.cached(GrpcUtil.CONTENT_TYPE_GRPC);
     private static final AsciiString ENCODING = AsciiString.cached(GrpcUtil.MESSAGE_ENCODING);

@@ -16,10 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Queues and sends the outgoing messages of one watch stream. Responses to the client's requests
-/// are sent first, and events after them. The queued responses are bounded by the number of
-/// requests that the stream accepts. The queued events are bounded by how many the stream fetches
-/// at a time from its subscriber, which is its source of events. Used only on the stream's event
-/// loop.
+/// are sent first, and events after them, except that a response never interrupts the fragments of
+/// one revision. The queued responses are bounded by the number of requests that the stream
+/// accepts. The queued events are bounded by how many the stream fetches at a time from its
+/// subscriber, which is its source of events. Used only on the stream's event loop.
 final class Outbox {
     /// The size at which a packed message (several responses in one write) is sent: one HTTP/2
     /// frame.

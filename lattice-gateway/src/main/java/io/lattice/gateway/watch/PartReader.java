@@ -5,9 +5,10 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.watch.LongRevision;
 import org.jspecify.annotations.Nullable;
 
-/// Reads, for a watch stream, a revision whose events are too large for one response. It reads the
-/// revision in parts, each after the previous part has been sent. Used only on the stream's event
-/// loop; the reads themselves run on the history executor.
+/// Reads, for a watch stream, a revision whose events are too large for one response. A deletion of
+/// many keys is an example. It reads the revision from the store in parts, each after the previous
+/// part has been sent. Used only on the stream's event loop; the reads themselves run on the
+/// history executor.
 final class PartReader {
     private final WatchContext context;
     private final StreamThread thread;

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// Counts the events that one watch stream has loaded or sent, and that its client has not read
 /// yet, against the tenant's [ResponseMemory]. Large events wait for memory before they are loaded,
 /// because a tenant may have any number of streams that each load different events. Small messages
-/// are counted after they are sent. Used only on the stream's event loop.
+/// are sent without waiting and counted afterwards, unless the tenant is far over its share of the
+/// memory. Used only on the stream's event loop.
 final class UnreadEventMemory {
     private static final int LARGE_BYTES = 64 << 10;
 

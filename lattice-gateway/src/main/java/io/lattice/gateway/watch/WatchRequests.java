@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves the create, cancel and progress requests of one watch stream, in order. A create request
 /// waits until this node has applied all writes acknowledged before the request arrived. Otherwise
-/// the watch could report such a write as a later event, or report compacted history. Subsequent
-/// requests queue behind it. When too many requests or responses are queued, the stream stops
-/// reading requests. Used only on the stream's event loop.
+/// the watch could report such a write as a later event, or report history that an acknowledged
+/// compaction has removed. Subsequent requests queue behind it. When too many requests or responses
+/// are queued, the stream stops reading requests. Used only on the stream's event loop.
 ///
 /// A client may write without waiting for its watch to be created. A watch without a start revision
 /// therefore starts at the log position at which it was requested, not at this node's position

@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
 
 /// Serves one `Watch` call and all watchers on it. The work happens on the connection's event loop,
 /// in [#pump()], which sends while the transport is writable. It sends responses to requests first,
-/// then newly applied events, and then the past events that unsynced watchers have missed. While
-/// the transport is not writable, the stream fetches no events, so a client that does not read
-/// causes no further work.
+/// then newly applied events, and then the past events that unsynced watchers (those behind the
+/// current revision) have missed. While the transport is not writable, the stream fetches no
+/// events, so a client that does not read causes no further work.
 ///
 /// Only reads of past events from the store run on another thread. They run one pass at a time, and
 /// each result is handed back to the event loop.

@@ -6,8 +6,10 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.concurrent.FastThreadLocal;
 
 /// A netty handler that records when each event loop last read from a socket. Every request that
-/// the loop is handling had arrived by that time, however long it took to decrypt and parse. The
-/// handler comes first in a connection's pipeline.
+/// the loop is handling had arrived by that time, however long it took to decrypt and parse. A
+/// watch without a start revision uses that time to determine where it starts, so that it does not
+/// miss a write that the client sent right after it. The handler comes first in a connection's
+/// pipeline.
 @ChannelHandler.Sharable
 public final class ReadTime extends ChannelInboundHandlerAdapter {
     public static final ReadTime HANDLER = new ReadTime();
