@@ -2,7 +2,9 @@ package io.lattice.gateway.json;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 
-/// Thrown when a JSON request would become a larger message than a node accepts.
+/// Reports that a JSON request has more characters or elements than the request size limit
+/// (`limits.request_bytes`) allows. Both are counted during parsing, so the request is rejected
+/// before its protobuf message is complete.
 public final class JsonTooLargeException extends InvalidProtocolBufferException {
     private static final long serialVersionUID = 1;
 

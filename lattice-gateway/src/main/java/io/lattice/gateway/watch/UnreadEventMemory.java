@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Counts the events that one watch stream has loaded or sent, and that its client has not read
 /// yet, against the tenant's [ResponseMemory]. Large events wait for memory before they are loaded,
-/// because a tenant may have any number of streams that each load different events. Small messages
-/// are sent without waiting and counted afterwards, unless the tenant is far over its share of the
-/// memory. Used only on the stream's event loop.
+/// because a tenant may have any number of streams that each load different events. Messages of up
+/// to 64 KiB are normally sent at once and counted afterwards. They also wait if the tenant is far
+/// over its share of the memory. Used only on the stream's event loop.
 final class UnreadEventMemory {
     private static final int LARGE_BYTES = 64 << 10;
 

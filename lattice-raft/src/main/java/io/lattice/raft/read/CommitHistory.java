@@ -8,8 +8,10 @@ import org.jspecify.annotations.Nullable;
 /// determine what was committed a moment ago. A follower asks for that to start a watch at the
 /// moment when the client requested it ([StartCorrection]).
 ///
-/// A reading covers every write that was acknowledged before its timestamp. Missing or evicted
-/// readings therefore make the resulting index larger, but never incorrect. Thread-safe.
+/// A lookup returns the first reading taken at or after the requested time. Its commit index
+/// includes every write that was acknowledged before that time. If a reading is missing or was
+/// evicted, a later one is used, whose index may be larger but still includes those writes.
+/// Thread-safe.
 final class CommitHistory {
     private static final int READINGS_MAX = 64;
 

@@ -12,11 +12,12 @@ import java.util.concurrent.TimeUnit;
 /// A batch sent for the first client alone makes the other ninety-nine wait for its whole round
 /// trip, and costs as much CPU as a batch for all.
 ///
-/// A batch therefore waits until it is about as large as the largest recent batch, but never longer
-/// than serving that many requests takes anyway. A single client does not wait, unless recent
-/// batches were larger, and no wait exceeds 8 ms. This rule alone would never merge groups of
-/// clients that alternate in separate batches, so a batch occasionally waits even though it has
-/// reached the target size.
+/// A batch therefore waits until it is about as large as the largest recent batch, but only for as
+/// long as that many clients need to return: about 0.1 ms each, counted from the completion of the
+/// previous batch. A single client does not wait, unless recent batches were larger, and no wait
+/// exceeds 8 ms. Clients may split into two groups that take turns, each filling a batch while the
+/// other's is in flight. To merge such groups, every ninth batch waits even if it has reached the
+/// target size.
 ///
 /// Not thread-safe: the owner must synchronize access.
 public final class BatchPacer {

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Outcomes are never sent over the network. Every node applies the same entry with the same
 /// result, so the proposing node takes the outcomes from its own state machine. A client that then
-/// reads from that node sees its own write.
+/// reads from that node sees its own write. If the group requires all voters to store a write,
+/// [AllVotersAck] holds the outcome back until they have done so.
 ///
 /// A proposal that may have been appended is never proposed again. A proposal that was definitely
 /// not appended returns to the head of the queue, and is retried until its deadline. A proposal
@@ -41,8 +42,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: one lock guards the proposer and all its parts. A dedicated thread submits the
 /// batches ([Submitter]), because submitting to Ratis may block. Completion callbacks run on the
-/// apply thread for small batches, and on the `completions` executor for large ones. They must not
-/// block.
+/// apply thread for small batches, and on the `completions` executor for large ones. Failures and
+/// outcomes that were held back may be delivered on other threads, including the caller's own.
+/// Callbacks must not block.
 public final class Proposer {
     /// The largest proposal whose completions run directly on the apply thread. A thread hand-off
     /// would cost a single writer more than it saves.

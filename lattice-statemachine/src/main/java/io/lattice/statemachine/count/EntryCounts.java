@@ -4,8 +4,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Holds the key counts of the store as of one applied log entry, so that a read can count a range
 /// without scanning all of its keys. The counts are a [CountTree], which is absent until the
-/// initial count after startup has finished. They also describe the following entries, up to the
-/// next one that creates or deletes keys. Any thread may read them.
+/// initial count after startup has finished. An instance does not record a log index, and remains
+/// valid until a later entry creates or deletes keys. It also gives access to the shared cache of
+/// counts at older revisions ([PastCounts]). Any thread may read the counts.
 public final class EntryCounts {
     private final PastCounts past;
     private volatile @Nullable CountTree tree;

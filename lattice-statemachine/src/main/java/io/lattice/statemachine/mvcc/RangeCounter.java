@@ -18,8 +18,8 @@ import java.util.List;
 ///
 /// For an older revision, it derives a tree from the latest one by undoing the changes since that
 /// revision. It caches that tree, because the next page of a paginated list requests the same
-/// revision. It scans the keys directly while the initial count is still running, and for a range
-/// with few keys.
+/// revision. It scans the keys directly until the first tree has been built after startup. For an
+/// older revision, it also scans if the range has few keys or there are too many changes to undo.
 final class RangeCounter {
     /// At least this many keys are scanned before a tree for an older revision is built.
     private static final int SCANNED_MIN = 1_000;

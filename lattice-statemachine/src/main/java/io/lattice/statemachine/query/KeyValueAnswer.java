@@ -8,7 +8,9 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A response to a Range, Put or DeleteRange request that is produced in parts for streaming.
+/// Produces the response to a Range, Put or DeleteRange request in parts, so that a large response
+/// can be sent without holding all of it in memory. The parts are the leading fields, any number of
+/// batches of key-values, and the trailing fields.
 final class KeyValueAnswer implements LongAnswer {
     private final AnswerPart.Start start;
     private final @Nullable RangeSource keyValues;
