@@ -12,9 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// Decides when a linearizable request may be served. Three conditions must hold: this node's
 /// manifest is fresh enough, the Raft group has a leader, and a read index has confirmed that
 /// leader. The manifest is the cluster configuration that the node caches from the control plane.
-/// The design calls these conditions the LIN-BOUND rule. A request is refused at once if the
-/// manifest is too old, and otherwise waits for the read index until its timeout. Serializable
-/// reads bypass this gate.
+/// A request is refused at once if the manifest is too old, and otherwise waits for the read index
+/// until its timeout. Serializable reads bypass this gate.
 ///
 /// The gate also offers weaker checks. [#awaitApplied] ignores the manifest and only waits for a
 /// read index, and [#administration] applies a separate freshness rule for administrative calls.
