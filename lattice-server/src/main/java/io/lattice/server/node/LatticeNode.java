@@ -124,7 +124,6 @@ public final class LatticeNode {
     private LatticeNode(
             LatticeConfig config, ClientSockets sockets, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
-
         this.config = config;
         int scanThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
         this.scans =

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -189,23 +188,23 @@ final class Overlay {
     /// Passes the records that exist at a revision to the sink in key order, until it returns
     /// false.
     ///
-    /// @param sizes as in [VisibleKeys#scan]: non-null requests headers only, which is allowed only
-    ///     for [VisibleKeys#LATEST]
-    void scan(KeyRange range, long revision, @Nullable LongConsumer sizes, KeyReader.Sink sink) {
+    /// @param part headers are allowed only for [VisibleKeys#LATEST]
+    void scan(KeyRange range, long revision, RecordPart part, KeyReader.Sink sink) {
+        boolean headersOnly = part instanceof RecordPart.Header;
         if (range.isSingle()) {
             byte[] key = range.lower();
             byte[] record =
                     revision != VisibleKeys.LATEST
                             ? at(key, revision)
-                            : sizes == null ? latest(key) : header(touch(key));
+                            : headersOnly ? header(touch(key)) : latest(key);
             if (record != null) {
                 sink.accept(key, record);
             }
             return;
         }
         if (!range.isEmpty()) {
-            Merger merger = new Merger(range, revision, sizes != null, sink);
-            if (visible.scan(range, revision, sizes, merger)) {
+            Merger merger = new Merger(range, revision, headersOnly, sink);
+            if (visible.scan(range, revision, part, merger)) {
                 merger.finish();
             }
         }

@@ -121,7 +121,7 @@ final class RangeCounter {
 
     private void scanKeys(KeyRange range, long revision, KeyReader.Sink sink) {
         long at = revision >= keyspace.revision() ? VisibleKeys.LATEST : revision;
-        var _ = visible.scan(range, at, _ -> {}, sink);
+        var _ = visible.scan(range, at, RecordPart.HEADER, sink);
     }
 
     /// Builds the counts at an older revision, valid for this keyspace only. All events after that

@@ -158,7 +158,11 @@ public final class ReadView implements AutoCloseable {
         try (PassingReader reader = snapshot.passing()) {
             var _ =
                     new VisibleKeys(reader, state.sweeps())
-                            .scan(range, latest ? VisibleKeys.LATEST : revision, null, sink);
+                            .scan(
+                                    range,
+                                    latest ? VisibleKeys.LATEST : revision,
+                                    RecordPart.WHOLE,
+                                    sink);
         }
     }
 
@@ -394,29 +398,28 @@ public final class ReadView implements AutoCloseable {
 
         @Override
         public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
-            // For the latest revision, the live records suffice and no history is read.
-            long at = revision >= keyspace.revision() ? VisibleKeys.LATEST : revision;
-            var _ = visible.scan(range, at, null, sink);
+            scan(range, revision, RecordPart.WHOLE, sink);
         }
 
         @Override
         public void scanWithoutValues(KeyRange range, long revision, KeyReader.Sink sink) {
-            if (range.isSingle() || range.isEmpty() || state.sweeps().concern(keyspace.id())) {
-                scan(range, revision, sink);
-            } else {
-                long at = revision >= keyspace.revision() ? VisibleKeys.LATEST : revision;
-                StoredKeys.scanWithoutValues(snapshot, range, at, sink);
-            }
+            scan(range, revision, RecordPart.STORED, sink);
+        }
+
+        @Override
+        public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
+            scan(range, keyspace.revision(), RecordPart.HEADER, sink);
+        }
+
+        void scan(KeyRange range, long revision, RecordPart part, KeyReader.Sink sink) {
+            // For the latest revision, the live records suffice and no history is read.
+            long at = revision >= keyspace.revision() ? VisibleKeys.LATEST : revision;
+            var _ = visible.scan(range, at, part, sink);
         }
 
         @Override
         public byte[] withValue(byte[] key, byte[] record) {
             return LiveRecords.whole(snapshot::get, key, record);
-        }
-
-        @Override
-        public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
-            var _ = visible.scan(range, VisibleKeys.LATEST, _ -> {}, sink);
         }
 
         @Override
@@ -450,17 +453,7 @@ public final class ReadView implements AutoCloseable {
         }
 
         @Override
-        public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
-            throw new NotInMemoryException();
-        }
-
-        @Override
-        public void scanWithoutValues(KeyRange range, long revision, KeyReader.Sink sink) {
-            throw new NotInMemoryException();
-        }
-
-        @Override
-        public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
+        void scan(KeyRange range, long revision, RecordPart part, KeyReader.Sink sink) {
             throw new NotInMemoryException();
         }
 

@@ -7,7 +7,6 @@ import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
 import java.util.Arrays;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Reads keys directly from the store, at the latest revision or at an older one. It uses three
@@ -35,14 +34,6 @@ final class StoredKeys {
     static final int STEPS_BEFORE_SEEK = 4;
 
     private StoredKeys() {}
-
-    /// What a scan reads of each live record.
-    private enum Part {
-        WHOLE,
-        /// What `current` holds, which omits an out-of-line value.
-        STORED,
-        HEADER
-    }
 
     /// Returns whether a superseded record, given in full or as a header, has an entry in
     /// `versions`.
@@ -152,101 +143,49 @@ final class StoredKeys {
         return event;
     }
 
-    /// Scans the live records of a range. Returns false if the sink stopped the scan.
-    static boolean scanLatest(StoreReader store, KeyRange range, KeyReader.Sink sink) {
-        if (range.isSingle()) {
-            byte[] record = latest(store, range.lower());
-            return record == null || sink.accept(range.lower(), record);
-        }
-        return range.isEmpty() || scanLatest(store, range, null, sink);
-    }
-
-    /// Scans only the headers of the live records, and first reports each record's size to `sizes`.
-    static boolean scanHeaders(
-            StoreReader store, KeyRange range, LongConsumer sizes, KeyReader.Sink sink) {
-        if (range.isSingle()) {
-            byte[] header = latestHeader(store, range.lower());
-            return header == null || sink.accept(range.lower(), header);
-        }
-        return range.isEmpty() || scanLatest(store, range, sizes, sink);
-    }
-
-    private static boolean scanLatest(
-            StoreReader store, KeyRange range, @Nullable LongConsumer sizes, KeyReader.Sink sink) {
-        try (Cursor live = store.cursor(Family.CURRENT, range.lower(), range.upper())) {
-            while (live.valid()) {
-                byte[] record =
-                        recordOf(
-                                store,
-                                live,
-                                VisibleKeys.LATEST,
-                                sizes == null ? Part.WHOLE : Part.HEADER);
-                if (sizes != null) {
-                    sizes.accept(LiveRecords.bytes(live));
-                }
-                if (!sink.accept(live.key(), record)) {
-                    return false;
-                }
-                live.next();
-            }
-        }
-        return true;
-    }
-
-    private static byte[] recordOf(StoreReader store, Cursor live, long revision, Part part) {
-        return switch (part) {
-            case WHOLE -> LiveRecords.get(store, live, revision);
-            case STORED -> live.value();
-            case HEADER -> LiveRecords.header(live);
-        };
-    }
-
-    /// Scans an interval as [KeyReader#scanWithoutValues] describes.
+    /// Scans the records of a range. Returns false if the sink stopped the scan.
     ///
     /// @param revision a main revision, or [VisibleKeys#LATEST]
-    static void scanWithoutValues(
-            StoreReader store, KeyRange range, long revision, KeyReader.Sink sink) {
-        if (revision != VisibleKeys.LATEST) {
-            var _ = scanAt(store, range, revision, Part.STORED, sink);
-            return;
-        }
-        try (Cursor live = store.cursor(Family.CURRENT, range.lower(), range.upper())) {
-            while (live.valid() && sink.accept(live.key(), live.value())) {
-                live.next();
-            }
-        }
-    }
-
-    /// Scans the records of a range at a revision. Returns false if the sink stopped the scan.
-    static boolean scanAt(StoreReader store, KeyRange range, long revision, KeyReader.Sink sink) {
+    static boolean scan(
+            StoreReader store,
+            KeyRange range,
+            long revision,
+            RecordPart part,
+            KeyReader.Sink sink) {
         if (range.isSingle()) {
-            byte[] record = at(store, range.lower(), revision);
+            byte[] record = one(store, range.lower(), revision, part);
             return record == null || sink.accept(range.lower(), record);
         }
         if (range.isEmpty()) {
             return true;
         }
-        return scanAt(store, range, revision, Part.WHOLE, sink);
-    }
-
-    /// Scans like [#scanAt(StoreReader, KeyRange, long, KeyReader.Sink)], for callers that need
-    /// only the keys. Each key comes with the header of some record that it has had since that
-    /// revision. That is the exact record if the key has not changed since.
-    static boolean scanKeysAt(
-            StoreReader store, KeyRange range, long revision, KeyReader.Sink sink) {
-        return range.isSingle()
-                ? scanAt(store, range, revision, sink)
-                : range.isEmpty() || scanAt(store, range, revision, Part.HEADER, sink);
-    }
-
-    private static boolean scanAt(
-            StoreReader store, KeyRange range, long revision, Part part, KeyReader.Sink sink) {
-        try (Cursor live = store.cursor(Family.CURRENT, range.lower(), range.upper());
-                Cursor versions =
-                        store.cursor(
-                                Family.VERSIONS, range.versionsLower(), range.versionsUpper())) {
-            return merge(store, live, versions, revision, part, sink);
+        try (Cursor live = store.cursor(Family.CURRENT, range.lower(), range.upper())) {
+            if (revision == VisibleKeys.LATEST) {
+                return scanLatest(store, live, part, sink);
+            }
+            try (Cursor versions =
+                    store.cursor(Family.VERSIONS, range.versionsLower(), range.versionsUpper())) {
+                return merge(store, live, versions, revision, part, sink);
+            }
         }
+    }
+
+    private static byte @Nullable [] one(
+            StoreReader store, byte[] key, long revision, RecordPart part) {
+        if (revision != VisibleKeys.LATEST) {
+            return at(store, key, revision);
+        }
+        return part instanceof RecordPart.Header ? latestHeader(store, key) : latest(store, key);
+    }
+
+    private static boolean scanLatest(
+            StoreReader store, Cursor live, RecordPart part, KeyReader.Sink sink) {
+        for (; live.valid(); live.next()) {
+            if (!sink.accept(live.key(), part.read(store, live, VisibleKeys.LATEST))) {
+                return false;
+            }
+        }
+        return true;
     }
 
     static long countLatest(StoreReader store, KeyRange range) {
@@ -274,7 +213,7 @@ final class StoredKeys {
             Cursor live,
             Cursor versions,
             long revision,
-            Part part,
+            RecordPart part,
             KeyReader.Sink sink) {
         byte[] liveKey = live.valid() ? live.key() : null;
         byte[] versionedKey = keyOf(versions);
@@ -283,12 +222,10 @@ final class StoredKeys {
             byte[] key = order <= 0 ? liveKey : versionedKey;
             byte[] record = null;
             if (order <= 0) {
-                record = recordOf(store, live, revision, part);
+                record = part.read(store, live, revision);
             }
             boolean wasGone = order > 0 && KeyCodec.mainOfVersion(versions.key()) <= revision;
-            if (key != null
-                    && !wasGone
-                    && (record == null || since(record, part != Part.HEADER) > revision)) {
+            if (key != null && !wasGone && (record == null || since(record, part) > revision)) {
                 record = supersededAt(store, key, record, revision);
             }
             if (order >= 0) {
@@ -306,9 +243,11 @@ final class StoredKeys {
         return true;
     }
 
-    /// Returns the revision since which the record (if `itself`) or else its key has existed.
-    private static long since(byte[] record, boolean itself) {
-        return itself ? RecordCodec.modRevision(record) : RecordCodec.createRevision(record);
+    /// Returns the revision since which the record has existed, or its key if a header suffices.
+    private static long since(byte[] record, RecordPart part) {
+        return part instanceof RecordPart.Header
+                ? RecordCodec.createRevision(record)
+                : RecordCodec.modRevision(record);
     }
 
     private static int compare(byte @Nullable [] liveKey, byte @Nullable [] versionedKey) {

@@ -5,7 +5,6 @@ import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -29,39 +28,31 @@ final class VisibleKeys {
     }
 
     /// Scans the visible records of a range. Returns false if the sink stopped the scan.
-    ///
-    /// @param sizes null to get full records. Otherwise only headers are passed: for [#LATEST]
-    ///     after each record's size is reported to `sizes`, and for an older revision as in
-    ///     [StoredKeys#scanKeysAt]
-    boolean scan(KeyRange range, long revision, @Nullable LongConsumer sizes, KeyReader.Sink sink) {
+    boolean scan(KeyRange range, long revision, RecordPart part, KeyReader.Sink sink) {
         if (!sweeps.concern(KeyCodec.keyspaceOf(range.lower()))) {
-            return scanStored(range, revision, sizes, sink);
+            return StoredKeys.scan(store, range, revision, part, sink);
         }
         KeyReader.Sink shown =
                 (key, record) -> sweeps.hide(key, record, revision) || sink.accept(key, record);
-        return scan(sweeps.all().size(), range, revision, sizes, shown);
+        return scan(sweeps.all().size(), range, revision, part, shown);
     }
 
     /// Scans a range, skipping the parts that sweeps have not reached.
     ///
     /// @param places the number of sweeps, oldest first, that may affect the range
     private boolean scan(
-            int places,
-            KeyRange range,
-            long revision,
-            @Nullable LongConsumer sizes,
-            KeyReader.Sink sink) {
-        Part part = firstPart(places, range, revision);
-        if (part == null) {
-            return scanStored(range, revision, sizes, sink);
+            int places, KeyRange range, long revision, RecordPart part, KeyReader.Sink sink) {
+        Unreached unreached = firstUnreached(places, range, revision);
+        if (unreached == null) {
+            return StoredKeys.scan(store, range, revision, part, sink);
         }
-        return scan(part.place, part.before(range), revision, sizes, sink)
-                && scanWritten(part, revision, sizes, sink)
-                && scan(part.place, part.behind(range), revision, sizes, sink);
+        return scan(unreached.place, unreached.before(range), revision, part, sink)
+                && scanWritten(unreached, revision, part, sink)
+                && scan(unreached.place, unreached.behind(range), revision, part, sink);
     }
 
     /// The part of a key range that a sweep has not reached yet, with the index of that sweep.
-    private record Part(int place, KeyRange left) {
+    private record Unreached(int place, KeyRange left) {
         KeyRange before(KeyRange range) {
             return KeyRange.between(range.lower(), left.lower());
         }
@@ -73,7 +64,7 @@ final class VisibleKeys {
 
     /// Returns the unreached part of the newest matching sweep, which leaves the fewest keys
     /// visible.
-    private @Nullable Part firstPart(int places, KeyRange range, long revision) {
+    private @Nullable Unreached firstUnreached(int places, KeyRange range, long revision) {
         if (range.isSingle() || range.isEmpty()) {
             return null;
         }
@@ -84,30 +75,18 @@ final class VisibleKeys {
                             ? sweeps.leftWithin(place, range, revision)
                             : null;
             if (left != null) {
-                return new Part(place, left);
+                return new Unreached(place, left);
             }
         }
         return null;
     }
 
-    private boolean scanStored(
-            KeyRange range, long revision, @Nullable LongConsumer sizes, KeyReader.Sink sink) {
-        if (revision != LATEST) {
-            return sizes == null
-                    ? StoredKeys.scanAt(store, range, revision, sink)
-                    : StoredKeys.scanKeysAt(store, range, revision, sink);
-        }
-        return sizes == null
-                ? StoredKeys.scanLatest(store, range, sink)
-                : StoredKeys.scanHeaders(store, range, sizes, sink);
-    }
-
     private boolean scanWritten(
-            Part part, long revision, @Nullable LongConsumer sizes, KeyReader.Sink sink) {
-        try (Cursor written = openWritten(part)) {
+            Unreached unreached, long revision, RecordPart part, KeyReader.Sink sink) {
+        try (Cursor written = openWritten(unreached)) {
             while (written.valid()) {
                 byte[] key = KeyCodec.currentOfSwept(written.key());
-                if (!scanStored(KeyRange.single(key), revision, sizes, sink)) {
+                if (!StoredKeys.scan(store, KeyRange.single(key), revision, part, sink)) {
                     return false;
                 }
                 written.next();
@@ -116,12 +95,12 @@ final class VisibleKeys {
         return true;
     }
 
-    private Cursor openWritten(Part part) {
-        Sweep sweep = sweeps.all().get(part.place);
+    private Cursor openWritten(Unreached unreached) {
+        Sweep sweep = sweeps.all().get(unreached.place);
         return store.cursor(
                 Family.META,
-                SweepKeys.writtenAgain(sweep, part.left.lower()),
-                SweepKeys.writtenAgain(sweep, part.left.upper()));
+                SweepKeys.writtenAgain(sweep, unreached.left.lower()),
+                SweepKeys.writtenAgain(sweep, unreached.left.upper()));
     }
 
     /// Passes the keys attached to a lease to the sink in key order, until the sink returns false.
@@ -164,22 +143,22 @@ final class VisibleKeys {
         if (range.isEmpty()) {
             return 0;
         }
-        Part part = firstPart(places, range, revision);
-        if (part == null) {
+        Unreached unreached = firstUnreached(places, range, revision);
+        if (unreached == null) {
             return stored.applyAsLong(range) - countLeftOfLeases(range, revision);
         }
-        return count(part.place, part.before(range), revision, stored)
-                + countWritten(part, revision)
-                + count(part.place, part.behind(range), revision, stored);
+        return count(unreached.place, unreached.before(range), revision, stored)
+                + countWritten(unreached, revision)
+                + count(unreached.place, unreached.behind(range), revision, stored);
     }
 
-    private long countWritten(Part part, long revision) {
+    private long countWritten(Unreached unreached, long revision) {
         long[] count = {0};
         var _ =
                 scanWritten(
-                        part,
+                        unreached,
                         LATEST,
-                        _ -> {},
+                        RecordPart.HEADER,
                         (key, header) -> {
                             count[0] += sweeps.hide(key, header, revision) ? 0 : 1;
                             return true;

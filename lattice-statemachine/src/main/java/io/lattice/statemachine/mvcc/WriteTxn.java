@@ -98,12 +98,12 @@ public final class WriteTxn implements KeyReader {
 
     @Override
     public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
-        overlay.scan(range, atMost(revision), null, sink);
+        overlay.scan(range, atMost(revision), RecordPart.WHOLE, sink);
     }
 
     @Override
     public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
-        overlay.scan(range, VisibleKeys.LATEST, _ -> {}, sink);
+        overlay.scan(range, VisibleKeys.LATEST, RecordPart.HEADER, sink);
     }
 
     @Override
@@ -168,7 +168,7 @@ public final class WriteTxn implements KeyReader {
         // lease clock tick, where it cannot be split.
         int atOnce = batch.isLarge() ? 1 : Math.max(1, batch.limits().keysMin() - changes);
         LiveKeys live = new LiveKeys(batch.changes() == null ? atOnce : TOLD_MAX);
-        overlay.scan(range, VisibleKeys.LATEST, live::pass, live);
+        overlay.scan(range, VisibleKeys.LATEST, new RecordPart.Header(live::pass), live);
         if (!live.stopped && live.keys.size() < atOnce) {
             for (int i = 0; i < live.keys.size(); i++) {
                 byte[] header = live.headers.get(i);

@@ -29,7 +29,6 @@ public final class KeptValues {
     ///
     /// @param valueBytesMax the maximum size of a value
     public KeptValues(TxnRequest request, int valueBytesMax) {
-
         this.bytesMax = Math.max(BYTES_MAX, valueBytesMax);
         add(request.getSuccessList());
         add(request.getFailureList());

@@ -8,12 +8,10 @@ import java.util.function.BooleanSupplier;
 /// A key reader that makes the scans of another reader cancellable. It polls a stop condition for
 /// each key and throws [ReadStoppedException] once the condition is true.
 final class StoppableReader extends ForwardingReader {
-    private final KeyReader reader;
     private final BooleanSupplier stopped;
 
     StoppableReader(KeyReader reader, BooleanSupplier stopped) {
         super(reader);
-        this.reader = reader;
         this.stopped = stopped;
     }
 

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /// A key reader that delegates to another one. Subclasses override methods to intercept reads, for
 /// example to limit or cancel scans.
 public abstract class ForwardingReader implements KeyReader {
-    private final KeyReader reader;
+    /// The reader that receives the calls.
+    protected final KeyReader reader;
 
     protected ForwardingReader(KeyReader reader) {
         this.reader = reader;

@@ -103,7 +103,6 @@ public final class TxnWork {
 
     /// A reader that adds up what is read through it, and reads nothing more beyond the limit.
     private final class DryRun extends ForwardingReader {
-        private final KeyReader stored;
         private final long limit;
         private final LongSupplier elapsedUnits;
 
@@ -116,7 +115,6 @@ public final class TxnWork {
 
         DryRun(KeyReader stored, long limit, LongSupplier elapsedUnits) {
             super(stored);
-            this.stored = stored;
             this.limit = limit;
             this.elapsedUnits = elapsedUnits;
         }
@@ -179,12 +177,12 @@ public final class TxnWork {
 
         @Override
         public void scan(KeyRange range, long revision, KeyReader.Sink sink) {
-            timed(SEEK_UNITS, () -> stored.scan(range, revision, counting(sink)));
+            timed(SEEK_UNITS, () -> reader.scan(range, revision, counting(sink)));
         }
 
         @Override
         public void scanHeaders(KeyRange range, KeyReader.Sink sink) {
-            timed(SEEK_UNITS, () -> stored.scanHeaders(range, counting(sink)));
+            timed(SEEK_UNITS, () -> reader.scanHeaders(range, counting(sink)));
         }
 
         /// Returns 0: the response of a dry run is discarded.
@@ -193,7 +191,7 @@ public final class TxnWork {
             timed(
                     COUNT_UNITS,
                     () -> {
-                        var _ = stored.count(range, revision);
+                        var _ = reader.count(range, revision);
                     });
             return 0;
         }
