@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.ResponseMemory;
+import io.lattice.gateway.wire.LongMessage;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
@@ -93,7 +94,8 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         this.call = call;
         this.context = context;
         this.stream = stream;
-        this.claimedBytes = 2 * PART_BYTES + context.recordBytesMax + sortBytes;
+        this.claimedBytes =
+                LongMessage.UNSENT_BYTES_MAX + 2 * PART_BYTES + context.recordBytesMax + sortBytes;
     }
 
     /// Starts reading.

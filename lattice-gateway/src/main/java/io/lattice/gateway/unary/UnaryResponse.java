@@ -23,8 +23,6 @@ import org.jspecify.annotations.Nullable;
 /// that headers, message and trailers are written as one buffer. A larger message is sent in
 /// chunks, subject to HTTP/2 flow control.
 final class UnaryResponse implements StreamControl {
-    /// The number of unsent bytes at which the call stops being writable. The same as in gRPC.
-    private static final int UNSENT_BYTES_MAX = 32 << 10;
 
     /// Maximum chunk size. Each chunk is freed once it is sent, so a slow client holds less memory.
     private static final int CHUNK_BYTES_MAX = 64 << 10;
@@ -98,7 +96,7 @@ final class UnaryResponse implements StreamControl {
     }
 
     boolean hasRoom() {
-        return !ended && unsentBytes.get() < UNSENT_BYTES_MAX;
+        return !ended && unsentBytes.get() < LongMessage.UNSENT_BYTES_MAX;
     }
 
     /// Returns whether the whole response was handed to the kernel. Must run on the event loop.
@@ -192,7 +190,9 @@ final class UnaryResponse implements StreamControl {
 
     private void sent(int bytes) {
         long left = unsentBytes.addAndGet(-bytes);
-        if (left < UNSENT_BYTES_MAX && left + bytes >= UNSENT_BYTES_MAX && !ended) {
+        if (left < LongMessage.UNSENT_BYTES_MAX
+                && left + bytes >= LongMessage.UNSENT_BYTES_MAX
+                && !ended) {
             onRoom.run();
         }
     }

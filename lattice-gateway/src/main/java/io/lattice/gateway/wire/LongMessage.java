@@ -22,6 +22,10 @@ public final class LongMessage {
     /// The maximum length that gRPC can frame.
     public static final int BYTES_MAX = Integer.MAX_VALUE - PackedMessages.FRAME_HEADER_BYTES;
 
+    /// The number of unsent bytes at which a fast-path call stops being writable. It is more than
+    /// one part of a message, so that the next part is read while the last one is being sent.
+    public static final int UNSENT_BYTES_MAX = 192 << 10;
+
     private final int length;
     private @Nullable OutputStream protobuf;
     private @Nullable Consumer<String> json;

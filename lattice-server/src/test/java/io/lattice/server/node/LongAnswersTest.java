@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A node whose answers may take 4 MiB together, with 10 MB in it: two long answers at a time.
+/// A node whose answers may take 4.5 MiB together, with 10 MB in it: two long answers at a time.
 final class LongAnswersTest {
     private static final long SECONDS = 30;
     private static final int KEYS = 50;
@@ -87,7 +87,7 @@ final class LongAnswersTest {
                                 "n1",
                                 ports.getFirst().port(),
                                 port,
-                                "[limits]\nresponse_bytes_max = 4194304"),
+                                "[limits]\nresponse_bytes_max = 4718592"),
                         pool ->
                                 new ResponseMemory(
                                         pool, Duration.ofMinutes(1), Duration.ofMillis(200)));
@@ -347,6 +347,7 @@ final class LongAnswersTest {
 
         // What is small needs no memory of theirs.
         assertThat(get("k000").getVersion()).isPositive();
+        assertThat(node.reads().open()).isEqualTo(2);
         assertThat(client().range(ALL).getKvsCount()).isEqualTo(KEYS);
 
         int cutOff = 0;
