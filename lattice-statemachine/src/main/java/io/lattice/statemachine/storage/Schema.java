@@ -31,7 +31,18 @@ final class Schema implements AutoCloseable {
     /// The part of a cache from which data blocks do not evict indexes and filters.
     private static final double INDEX_SHARE = 0.75;
 
-    private static final long TARGET_FILE_BYTES = 64L << 20;
+    private static final long EVENT_FILE_BYTES = 64L << 20;
+
+    /// The size of the first sorted level in the families that are written in random order. Each
+    /// compaction of level 0 rewrites that whole level, so it should be about as large as a few
+    /// flushes. RocksDB's default of 256 MiB suits far larger memtables.
+    private static final long KEY_LEVEL_BYTES = 16L << 20;
+
+    /// The size of the tables in the first two sorted levels, and the factor for each further one.
+    private static final long KEY_FILE_BYTES = 8L << 20;
+
+    private static final int KEY_FILE_GROWTH = 4;
+
     private static final double MEMTABLE_BLOOM_SHARE = 0.05;
     private static final long MAX_LOG_BYTES = 8L << 20;
     private static final int KEPT_LOGS = 4;
@@ -194,11 +205,18 @@ final class Schema implements AutoCloseable {
                 tidied(unrewritten())
                         .setTableFormatConfig(table)
                         .setWriteBufferSize(options.memtableBytes())
-                        .setTargetFileSizeBase(TARGET_FILE_BYTES)
                         .setLevelCompactionDynamicLevelBytes(true)
                         .setCompressionType(CompressionType.LZ4_COMPRESSION)
                         .setMemtablePrefixBloomSizeRatio(sought ? MEMTABLE_BLOOM_SHARE : 0)
                         .setMemtableWholeKeyFiltering(sought);
+        if (events) {
+            // Every event that is looked up exists, so the filters of the last level save nothing.
+            family.setOptimizeFiltersForHits(true).setTargetFileSizeBase(EVENT_FILE_BYTES);
+        } else {
+            family.setMaxBytesForLevelBase(KEY_LEVEL_BYTES)
+                    .setTargetFileSizeBase(KEY_FILE_BYTES)
+                    .setTargetFileSizeMultiplier(KEY_FILE_GROWTH);
+        }
         families.add(family);
         descriptors.add(new ColumnFamilyDescriptor(name.getBytes(StandardCharsets.UTF_8), family));
     }
