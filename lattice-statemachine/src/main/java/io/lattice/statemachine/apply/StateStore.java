@@ -75,11 +75,16 @@ public final class StateStore implements AutoCloseable {
                         responseHeaders,
                         tokens);
         this.applied = new LogPosition(state.term(), state.index());
-        this.compactor = new Compactor(store, state);
+        this.compactor = new Compactor(store, state, this::writes);
         this.counts.start();
         this.published = new ReadView(store.snapshot(), records, state, counts.newest());
         watches.restart(state);
         tokens.lost();
+    }
+
+    private long writes() {
+        Operations done = applier.operations();
+        return done.puts() + done.deletions();
     }
 
     /// Opens the store in `directory`, creating it if absent.

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Deletes the MVCC history that an etcd compaction has freed. It runs on a background thread and
@@ -36,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// batch also stores the progress, so the scan resumes after a crash. At worst it deletes entries
 /// that are already gone.
 ///
+/// It pauses between batches while clients write ([CompactionPace]). If another compaction of any
+/// keyspace is queued meanwhile, it stops pausing until it has finished them all.
+///
 /// At most one target revision is queued per keyspace (one tenant's keys), because a later
 /// compaction includes an earlier one. While a large deletion is still being written in steps (see
 /// [Sweeps]), the target stays below the revision of that deletion.
@@ -52,18 +57,23 @@ public final class Compactor implements AutoCloseable {
 
     private final RocksStore store;
     private final WriteBuffer buffer;
+    private final LongSupplier writes;
     private final Thread thread;
     private final Object lock = new Object();
     private final Map<Integer, Long> targets = new LinkedHashMap<>();
     private final Map<Integer, Long> finished = new HashMap<>();
     private final List<Waiter> waiters = new ArrayList<>();
+    private boolean behind;
     private boolean closing;
     private volatile @Nullable Throwable failure;
 
     /// Starts the background thread and resumes any compaction that an earlier process left
     /// unfinished.
-    public Compactor(RocksStore store, StoreMetadata state) {
+    ///
+    /// @param writes supplies a number that changes with each write of a client
+    public Compactor(RocksStore store, StoreMetadata state, LongSupplier writes) {
         this.store = store;
+        this.writes = writes;
         this.buffer = store.newBuffer();
         for (Keyspace keyspace : state.keyspaces().all()) {
             long mark = readMark(keyspace.id());
@@ -85,6 +95,9 @@ public final class Compactor implements AutoCloseable {
             if (revision <= finished.getOrDefault(keyspace, Revision.NEVER_COMPACTED)) {
                 return;
             }
+            behind |=
+                    !targets.isEmpty()
+                            && revision > targets.getOrDefault(keyspace, Revision.NEVER_COMPACTED);
             targets.merge(keyspace, revision, Math::max);
             lock.notifyAll();
         }
@@ -170,12 +183,7 @@ public final class Compactor implements AutoCloseable {
         while (true) {
             synchronized (lock) {
                 while (!closing && targets.isEmpty() && !anyWaiterServed()) {
-                    try {
-                        lock.wait();
-                    } catch (InterruptedException e) {
-                        throw new IllegalStateException(
-                                "the compactor's thread was interrupted", e);
-                    }
+                    await(0);
                 }
                 if (closing) {
                     return null;
@@ -193,11 +201,14 @@ public final class Compactor implements AutoCloseable {
     private boolean compact(int keyspace, long target) {
         Revision next = new Revision(Math.max(0, mark(keyspace)), 0);
         byte[] end = KeyCodec.event(keyspace, target + 1, 0);
+        CompactionPace pace = new CompactionPace(writes);
+        long pauseNanos = 0;
         boolean more = true;
         while (more) {
-            if (isClosing()) {
+            if (!pause(pauseNanos)) {
                 return false;
             }
+            long beganNanos = System.nanoTime();
             buffer.clear();
             int taken = 0;
             byte[] from = KeyCodec.event(keyspace, next.main(), next.sub());
@@ -225,6 +236,7 @@ public final class Compactor implements AutoCloseable {
                 store.write(buffer);
                 run.succeed();
             }
+            pauseNanos = pace.pauseAfter(System.nanoTime() - beganNanos);
         }
         return true;
     }
@@ -255,6 +267,7 @@ public final class Compactor implements AutoCloseable {
         synchronized (lock) {
             finished.put(keyspace, target);
             targets.remove(keyspace, target);
+            behind &= !targets.isEmpty();
         }
     }
 
@@ -295,9 +308,25 @@ public final class Compactor implements AutoCloseable {
         failed.forEach(waiter -> waiter.done.completeExceptionally(cause));
     }
 
-    private boolean isClosing() {
+    /// Pauses for at most the given time, and returns false if the compactor is closing.
+    private boolean pause(long nanos) {
         synchronized (lock) {
-            return closing;
+            if (nanos > 0 && !closing && !behind) {
+                await(Math.ceilDiv(nanos, TimeUnit.MILLISECONDS.toNanos(1)));
+            }
+            return !closing;
+        }
+    }
+
+    /// Waits on the lock, which the caller holds.
+    ///
+    /// @param millis the longest wait, or 0 for no limit
+    @SuppressWarnings("WaitNotInLoop") // A pause may end early, and the other caller loops.
+    private void await(long millis) {
+        try {
+            lock.wait(millis);
+        } catch (InterruptedException e) {
+            throw new IllegalStateException("the compactor's thread was interrupted", e);
         }
     }
 

@@ -42,7 +42,7 @@ class CompactorTest {
             buffer.put(Family.EVENTS, KeyCodec.event(KEYSPACE, 2, 0), new byte[0]);
             store.write(buffer);
 
-            try (Compactor compactor = new Compactor(store, empty)) {
+            try (Compactor compactor = new Compactor(store, empty, () -> 0)) {
                 CompletableFuture<Void> done = compactor.finished(KEYSPACE, 3);
                 compactor.schedule(KEYSPACE, 3);
 
@@ -74,13 +74,13 @@ class CompactorTest {
             byte[] last = KeyCodec.event(KEYSPACE, 3, keys - 1);
             byte[] event = Objects.requireNonNull(store.get(Family.EVENTS, last));
             write(store, last, new byte[0]);
-            try (Compactor compactor = new Compactor(store, state)) {
+            try (Compactor compactor = new Compactor(store, state, () -> 0)) {
                 compactor.schedule(KEYSPACE, 3);
                 assertThat(compactor.finished(KEYSPACE, 3)).failsWithin(Duration.ofSeconds(10));
             }
             write(store, last, event);
 
-            try (Compactor compactor = new Compactor(store, state)) {
+            try (Compactor compactor = new Compactor(store, state, () -> 0)) {
                 compactor.schedule(KEYSPACE, 3);
                 compactor.finished(KEYSPACE, 3).get(10, TimeUnit.SECONDS);
             }

@@ -147,7 +147,7 @@ final class SweepStepTest {
 
             Sweeps after = step.write(state.sweeps(), state, 10, entries);
             store.write(buffer);
-            try (Compactor compactor = new Compactor(store, state.withSweeps(after))) {
+            try (Compactor compactor = new Compactor(store, state.withSweeps(after), () -> 0)) {
                 compactor.finished(KEYSPACE, behindDeletion).join();
             }
 
