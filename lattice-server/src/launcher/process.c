@@ -4,8 +4,10 @@
 
 #include <fcntl.h>
 #include <locale.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 static void reset_variables(void) {
@@ -58,9 +60,24 @@ static void open_standard_streams(void) {
     }
 }
 
+// glibc makes up to eight arenas for each of the machine's processors, and each arena keeps memory
+// that was freed in it. That memory would count against the node's budget.
+static void limit_arenas(void) {
+    static const long least = 2;
+    static const long most = 8;
+    const char *tunables = getenv("GLIBC_TUNABLES");
+    if (getenv("MALLOC_ARENA_MAX") != NULL ||
+        (tunables != NULL && strstr(tunables, "arena_max") != NULL)) {
+        return;
+    }
+    long arenas = sysconf(_SC_NPROCESSORS_ONLN);
+    mallopt(M_ARENA_MAX, (int)(arenas < least ? least : arenas > most ? most : arenas));
+}
+
 void reset_process(void) {
     open_standard_streams();
     reset_variables();
     reset_locale();
     reset_signals();
+    limit_arenas();
 }
