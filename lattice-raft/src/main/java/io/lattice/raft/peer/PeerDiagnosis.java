@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -108,6 +109,9 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
         try (Socket socket = connect()) {
             try {
                 return speakerOn(socket);
+            } catch (SocketTimeoutException e) {
+                // A port that speaks TLS would have closed the connection. This process is stalled.
+                throw e;
             } catch (IOException e) {
                 LOG.debug("{} gives no response in plain text", address, e);
                 return Speaker.UNKNOWN;

@@ -43,6 +43,11 @@ final class Logging {
     private static final java.util.logging.Logger CLIENTS_ERRORS =
             java.util.logging.Logger.getLogger("io.grpc.netty.NettyServerHandler");
 
+    /// The logger that warns with a stack trace whenever a peer's host name does not resolve, as
+    /// while its pod starts. The node reports that cause itself, in one line.
+    private static final java.util.logging.Logger NAME_ERRORS =
+            java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+
     private Logging() {}
 
     /// Selects Logback as the SLF4J provider, which saves a search of all jars at startup. Must be
@@ -163,6 +168,8 @@ final class Logging {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
         CLIENTS_ERRORS.setFilter(line -> !"Stream Error".equals(line.getMessage()));
+        NAME_ERRORS.setFilter(
+                line -> !String.valueOf(line.getMessage()).contains("Failed to resolve name"));
         java.util.logging.Logger.getLogger("")
                 .setLevel(
                         switch (level) {

@@ -142,6 +142,22 @@ class LoggingTest {
     }
 
     @Test
+    void aPeersNameThatDoesNotResolveLeavesNoStackTrace() {
+        log(LogLevel.INFO, false);
+        var grpc = java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+
+        grpc.log(
+                java.util.logging.Level.WARNING,
+                "[{0}] Failed to resolve name. status={1}",
+                new Object[] {"channel", "UnknownHostException"});
+        grpc.warning("another");
+
+        assertThat(captured.toString(StandardCharsets.UTF_8))
+                .contains("another")
+                .doesNotContain("UnknownHostException");
+    }
+
+    @Test
     void javaLoggingGoesTheSameWay() {
         log(LogLevel.INFO, false);
 
