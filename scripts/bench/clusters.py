@@ -155,10 +155,13 @@ class LatticeCluster:
 
     def restart(self, number: int) -> float:
         """Kills a node and starts it again; returns the seconds from its start until it is healthy."""
-        self._cluster("kill", NODES[number])
+        self.kill(number)
         began = time.monotonic()
         self._cluster("start")
         return time.monotonic() - began
+
+    def kill(self, number: int) -> None:
+        self._cluster("kill", NODES[number])
 
     def wipe(self, number: int) -> None:
         """Kills a node, removes its data, and waits until it serves again."""

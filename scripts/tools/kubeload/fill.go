@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -42,7 +43,7 @@ func fill(ctx context.Context, clients []*clientv3.Client, s settings) (outcome,
 				}
 				var puts []clientv3.Op
 				for number := first; number < min(first+objectsPerTxn, s.objects); number++ {
-					bytes := mix[number%len(mix)].bytes
+					bytes := cmp.Or(s.objectBytes, mix[number%len(mix)].bytes)
 					puts = append(puts, clientv3.OpPut(filledKey(number), text[rand.IntN(len(text)-bytes):][:bytes]))
 				}
 				began := time.Now()

@@ -25,6 +25,14 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
+)
+
+const (
+	// objectBytesMax keeps a transaction of fill within etcd's limit on a request.
+	objectBytesMax = 10_000
+	// requestTimeout ends a measurement of a cluster that is gone. The client alone would wait for ever.
+	requestTimeout = time.Minute
 )
 
 type settings struct {
@@ -33,8 +41,10 @@ type settings struct {
 	rate      int
 	writers   int
 	objects   int
-	duration  time.Duration
-	compact   bool
+	// objectBytes is 0 for the mix of Kubernetes.
+	objectBytes int
+	duration    time.Duration
+	compact     bool
 }
 
 // load runs against one client for each endpoint.
@@ -49,6 +59,7 @@ func main() {
 	flag.IntVar(&s.rate, "rate", 600, "writes a second, which arrive at random; 0 for as many as the cluster takes")
 	flag.IntVar(&s.writers, "writers", 60, "writers, each with one request in flight at most")
 	flag.IntVar(&s.objects, "objects", 100_000, "objects of fill, 2.5 KB on average")
+	flag.IntVar(&s.objectBytes, "object-bytes", 0, "size of every object of fill, at most 10000; 0 for the mix of Kubernetes")
 	flag.DurationVar(&s.duration, "duration", 30*time.Second, "time of write")
 	flag.BoolVar(&s.compact, "compact", true, "whether write compacts the history after half of its time")
 	flag.Parse()
@@ -62,6 +73,10 @@ func main() {
 		fmt.Fprintln(os.Stderr, "kubeload: --endpoints must not be empty, --rate not negative, and the other numbers must be positive")
 		os.Exit(2)
 	}
+	if s.objectBytes < 0 || s.objectBytes > objectBytesMax {
+		fmt.Fprintf(os.Stderr, "kubeload: --object-bytes is %d; allowed is 0 to %d\n", s.objectBytes, objectBytesMax)
+		os.Exit(2)
+	}
 	if err := measure(chosen, s); err != nil {
 		fmt.Fprintln(os.Stderr, "kubeload:", err)
 		os.Exit(1)
@@ -72,10 +87,23 @@ func fields(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
 }
 
+func withTimeout(ctx context.Context, method string, request, response any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker,
+	options ...grpc.CallOption) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	err := invoke(ctx, method, request, response, connection, options...)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		// etcd's client would repeat a request that ends with gRPC's status for a deadline.
+		return fmt.Errorf("no response to %s within %v", method, requestTimeout)
+	}
+	return err
+}
+
 func measure(chosen load, s settings) error {
 	var clients []*clientv3.Client
 	for _, endpoint := range s.endpoints {
-		client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 5 * time.Second, Logger: zap.NewNop()})
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop(),
+			DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(withTimeout)}})
 		if err != nil {
 			return fmt.Errorf("no client for %s: %w", endpoint, err)
 		}
