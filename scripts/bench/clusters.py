@@ -324,7 +324,7 @@ def shared_sessions(pids):
     return len(set(sessions)) < len(sessions)
 
 
-def listener_of(port):
+def listener_of(port: int) -> int:
     """The id of the process that listens on a port of this machine."""
     inode = socket_inode(port)
     if inode is None:
