@@ -4,6 +4,7 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.metrics.Count;
+import io.lattice.statemachine.storage.CompactionPace;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
@@ -208,7 +209,7 @@ public final class Compactor implements AutoCloseable {
             if (!pause(pauseNanos)) {
                 return false;
             }
-            long beganNanos = System.nanoTime();
+            pace.began();
             buffer.clear();
             int taken = 0;
             byte[] from = KeyCodec.event(keyspace, next.main(), next.sub());
@@ -236,7 +237,7 @@ public final class Compactor implements AutoCloseable {
                 store.write(buffer);
                 run.succeed();
             }
-            pauseNanos = pace.pauseAfter(System.nanoTime() - beganNanos);
+            pauseNanos = pace.ended();
         }
         return true;
     }

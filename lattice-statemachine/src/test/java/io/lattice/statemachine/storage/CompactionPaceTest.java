@@ -1,4 +1,4 @@
-package io.lattice.statemachine.mvcc;
+package io.lattice.statemachine.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
