@@ -134,6 +134,15 @@ class LatticeCluster:
         self._base_port = base_port
         self._ports = [base_port + 10 * i for i in range(len(NODES))]
         self.endpoints = [f"127.0.0.1:{port}" for port in self._ports]
+        self._killed: set[int] = set()
+
+    @property
+    def running(self) -> list[str]:
+        """The endpoints without those of killed nodes that do not serve again yet."""
+        return [f"127.0.0.1:{port}" for port in self._running_ports()]
+
+    def _running_ports(self) -> list[int]:
+        return [port for number, port in enumerate(self._ports) if number not in self._killed]
 
     def start(self) -> None:
         if self._directory.exists():
@@ -158,17 +167,20 @@ class LatticeCluster:
         self.kill(number)
         began = time.monotonic()
         self._cluster("start")
+        self._killed.clear()
         return time.monotonic() - began
 
     def kill(self, number: int) -> None:
+        self._killed.add(number)
         self._cluster("kill", NODES[number])
 
     def wipe(self, number: int) -> None:
         """Kills a node, removes its data, and waits until it serves again."""
         self._cluster("wipe", NODES[number])
+        self._killed.discard(number)
 
     def pids(self) -> list[int]:
-        return [listener_of(port) for port in self._ports]
+        return [listener_of(port) for port in self._running_ports()]
 
     def version(self):
         return version_of(self._program)

@@ -25,6 +25,12 @@ class Result(TypedDict):
     errors: int
 
 
+def warm_up(endpoints: Sequence[str], seconds: float, *arguments: str) -> None:
+    """Writes at full load and then at 600 writes a second, so that a JVM compiles the code of both."""
+    for rate in (0, 600):
+        run(endpoints, [], f"--rate={rate}", f"--duration={seconds / 2}s", *arguments, "write")
+
+
 def run(endpoints: Sequence[str], pids: Sequence[int], *arguments: str) -> Result:
     """Runs the tool once. A failed request is an error, because it would have been cheap."""
     command = [str(ROOT / ".tools" / "kubeload"), f"--endpoints={','.join(endpoints)}",

@@ -120,7 +120,7 @@ final class RangeCounter {
     }
 
     private void scanKeys(KeyRange range, long revision, KeyReader.Sink sink) {
-        long at = revision >= keyspace.revision() ? VisibleKeys.LATEST : revision;
+        long at = VisibleKeys.orLatest(revision, keyspace.revision());
         var _ = visible.scan(range, at, RecordPart.HEADER, sink);
     }
 

@@ -154,13 +154,13 @@ public final class ReadView implements AutoCloseable {
 
     /// Scans like [KeyReader#scan], but evicts nothing from RocksDB's block cache.
     public void passKeys(KeyRange range, long revision, KeyReader.Sink sink) {
-        boolean latest = revision >= revision(KeyCodec.keyspaceOf(range.lower()));
+        long at = VisibleKeys.orLatest(revision, revision(KeyCodec.keyspaceOf(range.lower())));
         try (PassingReader reader = snapshot.passing()) {
             var _ =
                     new VisibleKeys(reader, state.sweeps())
                             .scan(
                                     range,
-                                    latest ? VisibleKeys.LATEST : revision,
+                                    at,
                                     RecordPart.WHOLE,
                                     sink);
         }
@@ -412,8 +412,7 @@ public final class ReadView implements AutoCloseable {
         }
 
         void scan(KeyRange range, long revision, RecordPart part, KeyReader.Sink sink) {
-            // For the latest revision, the live records suffice and no history is read.
-            long at = revision >= keyspace.revision() ? VisibleKeys.LATEST : revision;
+            long at = VisibleKeys.orLatest(revision, keyspace.revision());
             var _ = visible.scan(range, at, part, sink);
         }
 

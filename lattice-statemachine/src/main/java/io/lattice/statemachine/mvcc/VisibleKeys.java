@@ -27,6 +27,12 @@ final class VisibleKeys {
         this.sweeps = sweeps;
     }
 
+    /// Returns the revision to pass for a read at `revision`. For the newest revision, the live
+    /// records suffice and no history is read.
+    static long orLatest(long revision, long newest) {
+        return revision >= newest ? LATEST : revision;
+    }
+
     /// Scans the visible records of a range. Returns false if the sink stopped the scan.
     boolean scan(KeyRange range, long revision, RecordPart part, KeyReader.Sink sink) {
         if (!sweeps.concern(KeyCodec.keyspaceOf(range.lower()))) {

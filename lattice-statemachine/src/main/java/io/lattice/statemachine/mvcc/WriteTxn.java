@@ -112,7 +112,7 @@ public final class WriteTxn implements KeyReader {
     }
 
     private long atMost(long revision) {
-        return revision >= revision() ? VisibleKeys.LATEST : revision;
+        return VisibleKeys.orLatest(revision, revision());
     }
 
     /// Puts a key with the given value and lease.
