@@ -16,19 +16,24 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.keyspace.AgreedMembers;
+import io.lattice.statemachine.keyspace.FeatureLevel;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
-import java.io.IOException;
-import java.util.List;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+
 import org.apache.ratis.server.RaftConfiguration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /// Gives the client-facing services access to one Raft group: its write path, its read path, its
 /// state and its membership.
@@ -74,6 +79,7 @@ public final class GroupHandle {
         this.leadership = leadership;
         this.peers = new PeerQueries(view, peers, this::members);
         this.metrics = metrics;
+        proposer.stampBy(() -> has(FeatureLevel.BACKUPS) ? Instant.now().getEpochSecond() : 0);
     }
 
     public Proposer proposer() {
@@ -113,6 +119,17 @@ public final class GroupHandle {
     /// within the group). Works even while the state store is unavailable.
     public AuthState auth(int keyspace) {
         return stateMachine.auth(keyspace);
+    }
+
+    /// Returns the latest state that this node knows for a keyspace. Works even while the state
+    /// store is unavailable.
+    public Keyspace keyspace(int id) {
+        return stateMachine.keyspace(id);
+    }
+
+    /// Returns whether this node knows that all members support a [FeatureLevel].
+    public boolean has(int featureLevel) {
+        return stateMachine.featureLevel() >= featureLevel;
     }
 
     /// Registers a callback for the auth tokens that later log entries issue and revoke.

@@ -1,12 +1,14 @@
 package io.lattice.gateway.admission;
 
 import io.grpc.Status;
-import java.util.Collections;
-import java.util.Set;
+
 import org.jspecify.annotations.Nullable;
 
+import java.util.Collections;
+import java.util.Set;
+
 /// Decides which clients may call the administrative methods that affect all tenants: membership
-/// changes, MoveLeader, Defragment and Downgrade. Immutable.
+/// changes, MoveLeader, Defragment, Downgrade, and the calls for backups and imports. Immutable.
 ///
 /// @param identities the certificate identities in `admin.identities`. If the set is empty, the
 ///     administrators are the clients of the default tenant, or of a cluster's only tenant. The
@@ -25,7 +27,11 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
                     "etcdserverpb.Cluster/MemberPromote",
                     "etcdserverpb.Maintenance/MoveLeader",
                     "etcdserverpb.Maintenance/Defragment",
-                    "etcdserverpb.Maintenance/Downgrade");
+                    "etcdserverpb.Maintenance/Downgrade",
+                    "lattice.admin.v1.Admin/BackupStatus",
+                    "lattice.admin.v1.Admin/RequestBackup",
+                    "lattice.admin.v1.Admin/DescribeImport",
+                    "lattice.admin.v1.Admin/ImportHistory");
 
     public Administration {
         identities = Set.copyOf(identities);

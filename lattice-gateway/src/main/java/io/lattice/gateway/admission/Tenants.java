@@ -1,6 +1,9 @@
 package io.lattice.gateway.admission;
 
 import io.lattice.cp.manifest.Manifest;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -8,7 +11,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// Indexes the tenants of one manifest (the control plane's description of the tenants) and
 /// determines which of them a connection may use. Immutable except for the tenants' rate meters.
@@ -62,6 +64,11 @@ public final class Tenants {
         return former == null ? new TenantMeter(entry.quota()) : former.meter().by(entry.quota());
     }
 
+    /// Returns all tenants, sorted by name.
+    public List<Tenant> all() {
+        return List.copyOf(byName.values());
+    }
+
     /// Returns the tenants of a Raft group, sorted by name.
     public List<Tenant> of(String group) {
         return byName.values().stream().filter(tenant -> tenant.group().equals(group)).toList();
@@ -78,7 +85,7 @@ public final class Tenants {
     }
 
     /// Returns the tenant with this name, or null if there is none.
-    @Nullable Tenant named(String name) {
+    public @Nullable Tenant named(String name) {
         return byName.get(name);
     }
 

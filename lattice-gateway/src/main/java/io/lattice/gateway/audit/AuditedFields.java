@@ -3,6 +3,7 @@ package io.lattice.gateway.audit;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +34,10 @@ public final class AuditedFields {
                     "action",
                     "alarm",
                     "watch_id",
-                    "start_revision");
+                    "start_revision",
+                    "tenant",
+                    "source",
+                    "bump");
     private static final int FIELDS_MAX = 32;
     private static final int DEPTH_MAX = 4;
     private static final int KEY_BYTES_MAX = 256;

@@ -2,6 +2,7 @@ package io.lattice.gateway.auth;
 
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmRequest.AlarmAction;
+
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -55,6 +56,7 @@ enum RequiredRole {
                                     "etcdserverpb.Lease/LeaseLeases",
                                     "etcdserverpb.Cluster/MemberList",
                                     "etcdserverpb.Maintenance/Status",
+                                    "lattice.admin.v1.Admin/DescribeHistory",
                                     "v3lockpb.Lock/Lock",
                                     "v3lockpb.Lock/Unlock",
                                     "v3electionpb.Election/Campaign",

@@ -10,6 +10,11 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.DataHash;
 import io.lattice.statemachine.query.DataPart;
 import io.lattice.statemachine.storage.DamagedStoreException;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,9 +26,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Computes and collects the hashes for the [CorruptionCheck]. The check compares a tenant's data
 /// in parts of bounded size: a range of keys, a range of the history, or the users and roles. It
@@ -75,7 +77,12 @@ final class MemberHashes implements DataHasher {
     record Compared(@Nullable DataPart rest, long nanos, Votes votes) {}
 
     /// This node's hash of a part, with the request that asks other members to hash the same part.
-    private record Own(HashRequest request, DataHash.Hashed hashed, long compacted, long nanos) {}
+    private record Own(
+            HashRequest request,
+            DataHash.Hashed hashed,
+            long compacted,
+            boolean arriving,
+            long nanos) {}
 
     /// Marks this node as serving clients, so that other members count its hashes.
     void serve() {
@@ -119,7 +126,9 @@ final class MemberHashes implements DataHasher {
             boolean isThere =
                     revision <= view.revision(keyspace)
                             && revision >= view.compactRevision(keyspace);
-            if (!isThere && !(part instanceof DataPart.Users)) {
+            // Members that import a revision in parts may have different parts of it.
+            if (view.keyspaces().get(keyspace).isArriving()
+                    || (!isThere && !(part instanceof DataPart.Users))) {
                 return UNKNOWN;
             }
             OptionalInt hash = hash(view, request, part);
@@ -196,6 +205,7 @@ final class MemberHashes implements DataHasher {
         for (var question : asked.entrySet()) {
             HashReply reply = await(question.getKey(), question.getValue(), now + ANSWER_NANOS);
             if (reply.getKnown()
+                    && !own.arriving
                     && reply.getCompactRevision() == own.compacted
                     && !(servedOnly && reply.getWithheld())) {
                 hashes.put(question.getKey(), reply.getHash());
@@ -239,6 +249,7 @@ final class MemberHashes implements DataHasher {
                     request.build(),
                     hashed,
                     view.compactRevision(keyspace),
+                    view.keyspaces().get(keyspace).isArriving(),
                     System.nanoTime() - began);
         }
     }

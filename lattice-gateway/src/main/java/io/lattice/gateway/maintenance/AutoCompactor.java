@@ -13,6 +13,11 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -20,9 +25,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Automatically compacts the revision history of each tenant that has a compaction policy, while
 /// this node is the leader. It proposes the same command as a client's `Compact` request, and its
@@ -100,7 +102,8 @@ public final class AutoCompactor {
             compacted = view.compactRevision(tenant.keyspace());
         }
         long now = clock.getAsLong();
-        boolean free = leads && history.attempt == null;
+        boolean free =
+                leads && history.attempt == null && !group.keyspace(tenant.keyspace()).isArriving();
         long due = history.schedule.poll(now, revision, compacted, free);
         if (due == CompactionSchedule.NOTHING) {
             return;

@@ -1,6 +1,7 @@
 package io.lattice.gateway.maintenance;
 
 import com.google.protobuf.UnsafeByteOperations;
+
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -15,15 +16,18 @@ import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.bbolt.BoltWriter;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.query.QueryExecutor;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Streams a snapshot of one tenant's data (its keyspace) to a client for the `Snapshot` call. It
 /// sends a database file in etcd's format, followed by the file's SHA-256. The data is sent in
@@ -112,6 +116,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
     private void send(ResponseMemory.Claim claim) throws IOException {
         StateStore store = group.store();
         try (ReadView view = store.view()) {
+            new QueryExecutor(view).requireServing(keyspace);
             KeyspaceSnapshot contents =
                     new KeyspaceSnapshot(
                             view,

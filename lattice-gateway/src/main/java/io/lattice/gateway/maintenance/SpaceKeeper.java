@@ -15,6 +15,10 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.OnDemandThread;
 import io.lattice.statemachine.txn.Outcome;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +29,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Measures how much each tenant of a Raft group stores on this node, and enforces the tenant's
 /// storage quota. Tenants without a quota are not measured.
@@ -67,6 +69,10 @@ public final class SpaceKeeper implements AutoCloseable {
 
     /// The multiple of its quota that a tenant may reach while garbage waits to be reclaimed.
     private static final int GARBAGE_FACTOR = 2;
+
+    /// How long a tenant may be over its quota while [HoldKeeper] frees the compacted history that
+    /// its backup holds.
+    static final long HOLD_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final GroupHandle group;
     private final SpaceReclaimer reclaimer;
@@ -117,7 +123,18 @@ public final class SpaceKeeper implements AutoCloseable {
         boolean reclaimed = space.hasReclaimed(state);
         boolean over;
         synchronized (space) {
+            boolean wasOver = space.over;
             over = measure(store, space, state.revision());
+            if (!wasOver) {
+                space.overNanos = System.nanoTime();
+            }
+            if (over
+                    && !space.full
+                    && alarms.isEmpty()
+                    && state.holdsCompactedHistory()
+                    && System.nanoTime() - space.overNanos < HOLD_WAIT_NANOS) {
+                return;
+            }
             space.verified &= over;
             space.full =
                     over
@@ -182,6 +199,13 @@ public final class SpaceKeeper implements AutoCloseable {
         return space.over;
     }
 
+    /// Returns whether a tenant stores more than its quota, garbage included. May be called from
+    /// any thread.
+    boolean isOver(int keyspace) {
+        Space space = spaces.get(keyspace);
+        return space != null && space.over;
+    }
+
     /// Returns whether a tenant's writes must be refused. May be called from any thread.
     boolean isFull(int keyspace) {
         Space space = spaces.get(keyspace);
@@ -239,7 +263,7 @@ public final class SpaceKeeper implements AutoCloseable {
     /// Reclaims a tenant's space as [SpaceReclaimer#reclaim] does. When the future completes,
     /// writes are accepted again if the tenant is below its quota. May be called from any thread.
     CompletableFuture<Void> reclaim(Tenant tenant, Executor executor, Duration patience) {
-        long compactRevision = group.store().keyspaces().get(tenant.keyspace()).compactRevision();
+        long released = group.keyspace(tenant.keyspace()).releasedRevision();
         return reclaimer
                 .reclaim(tenant.route(), executor, patience)
                 .thenAccept(whole -> {
@@ -251,7 +275,7 @@ public final class SpaceKeeper implements AutoCloseable {
                                             > space.tenant.quota().storedBytes();
                             if (whole) {
                                 space.verified = true;
-                                space.reclaimedRevision = compactRevision;
+                                space.reclaimedRevision = released;
                             }
                         }
                     }
@@ -338,7 +362,8 @@ public final class SpaceKeeper implements AutoCloseable {
         private long measuredRevision = NONE;
         private int measuredLeases;
         private boolean unsure;
-        private boolean over;
+        private volatile boolean over;
+        private long overNanos;
 
         /// Written under the monitor.
         private volatile boolean full;
@@ -361,7 +386,7 @@ public final class SpaceKeeper implements AutoCloseable {
 
         /// Returns whether the space that compactions have freed has been reclaimed on this node.
         boolean hasReclaimed(Keyspace state) {
-            return state.compactRevision() <= reclaimedRevision;
+            return state.releasedRevision() <= reclaimedRevision;
         }
 
         /// Updates the tenant's settings. A changed quota forces another measurement.

@@ -1,21 +1,21 @@
 package io.lattice.gateway.maintenance;
 
 import io.lattice.gateway.admission.Route;
+import io.lattice.gateway.rpc.Proposals;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.raft.GroupHandle;
-import io.lattice.raft.write.ProposalFailure;
-import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.txn.Outcome;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Reclaims the disk space of a tenant's deleted and compacted data on this node, on demand: for a
 /// `Defragment` call, or when [SpaceKeeper] finds the tenant over its quota. RocksDB also reclaims
@@ -74,24 +74,15 @@ public final class SpaceReclaimer {
     /// Proposes a no-op command to replace the store's latest read view, which retains compacted
     /// data until another command is applied. Completes with whether the command was applied.
     private CompletableFuture<Boolean> freshView(Route route) {
-        CompletableFuture<Boolean> applied = new CompletableFuture<>();
-        group.proposer()
-                .propose(
-                        route.command().setAlarm(AlarmRequest.getDefaultInstance()).build(),
-                        new Proposer.Completion() {
-                            @Override
-                            public void done(Outcome outcome) {
-                                applied.complete(true);
-                            }
-
-                            @Override
-                            public void failed(ProposalFailure failure) {
-                                LOG.info(
-                                        "some space stays in use, since nothing is applied: {}",
-                                        failure);
-                                applied.complete(false);
-                            }
-                        });
-        return applied;
+        return Proposals.propose(
+                        group, route.command().setAlarm(AlarmRequest.getDefaultInstance()).build())
+                .handle((_, failure) -> {
+                    if (failure != null) {
+                        LOG.info(
+                                "some space stays in use, since nothing is applied: {}",
+                                failure.getMessage());
+                    }
+                    return failure == null;
+                });
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
@@ -12,9 +13,11 @@ import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
-import java.nio.file.Path;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
 
 /// Whatever a client asks for can be applied once it has passed the checks: what is in the log and can't be applied ends every node, at
 /// each start.
@@ -82,14 +85,19 @@ class CommandFuzzTest {
             case DELETE_RANGE -> isGood(RequestChecks.check(command.getDeleteRange()));
             case TXN -> isGood(RequestChecks.check(command.getTxn(), OPERATIONS_MAX));
             case LEASE_GRANT -> isGood(RequestChecks.check(command.getLeaseGrant()));
-            case COMPACT, LEASE_REVOKE, LEASE_RENEW, ALARM -> true;
+            case COMPACT, LEASE_REVOKE, LEASE_RENEW, ALARM, IMPORT_STEP -> true;
             case AUTH ->
                     switch (command.getAuth().getOperationCase()) {
                         // Behind the first nothing else would be tried.
                         case ENABLE, LOGIN, OPERATION_NOT_SET -> false;
                         default -> true;
                     };
-            case PUBLISH_MEMBER, CHANGE_MEMBERS, RAISE_LEVEL, LEASE_TICK, OPERATION_NOT_SET ->
+            case BACKUP_MARK,
+                    PUBLISH_MEMBER,
+                    CHANGE_MEMBERS,
+                    RAISE_LEVEL,
+                    LEASE_TICK,
+                    OPERATION_NOT_SET ->
                     false;
         };
     }

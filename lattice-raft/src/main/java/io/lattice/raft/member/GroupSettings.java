@@ -1,8 +1,10 @@
 package io.lattice.raft.member;
 
 import com.google.common.net.HostAndPort;
+
 import io.lattice.raft.write.Durability;
 import io.lattice.statemachine.backup.RestoredState;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -127,7 +129,7 @@ public record GroupSettings(
         Path store = storeDirectory(node.dataDirectory());
         return id.equals(node.clusterId())
                 ? new RestoredState(node.dataDirectory(), store)
-                : RestoredState.ofFurtherGroup(node.dataDirectory(), store);
+                : RestoredState.ofFurtherGroup(node.dataDirectory(), name, store);
     }
 
     /// Returns the directory of the group's store within a node's data directory.

@@ -6,6 +6,9 @@ import io.lattice.proto.peer.StoredRequest;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +20,6 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Delays the responses to writes until all voters have the writes on disk, if the group uses
 /// [Durability#SYNC]. In the other modes, responses are delivered immediately.
@@ -140,10 +142,11 @@ public final class AllVotersAck {
 
     private static boolean isWrite(Command command) {
         return switch (command.getOperationCase()) {
-            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE -> true;
+            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, IMPORT_STEP -> true;
             case AUTH -> !command.getAuth().hasLogin();
             case LEASE_RENEW,
                     ALARM,
+                    BACKUP_MARK,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
                     RAISE_LEVEL,

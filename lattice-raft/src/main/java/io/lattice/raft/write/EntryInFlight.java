@@ -4,10 +4,12 @@ import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.raft.BatchMessage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// A log entry that the leader has submitted to Raft and not yet applied, with the proposals that
 /// it contains. A proposal is a batch of client commands from one node. The leader combines its own
@@ -29,12 +31,17 @@ record EntryInFlight(
     /// node's own proposal.
     ///
     /// @param term the term in which this node leads, and in which the proposals were accepted
+    /// @param second the time for the entry, or 0
     /// @param ownFirst whether this node's commands take priority if not everything fits
     static EntryInFlight take(
-            ForwardedQueue forwarded, PendingProposals proposals, long term, boolean ownFirst) {
+            ForwardedQueue forwarded,
+            PendingProposals proposals,
+            long term,
+            long second,
+            boolean ownFirst) {
         CommandQueue waiting = proposals.waiting();
         long room = waiting.batchBytesMax();
-        CommandBatch.Builder batch = CommandBatch.newBuilder();
+        CommandBatch.Builder batch = CommandBatch.newBuilder().setSecond(second);
         PendingProposal own = null;
         if (ownFirst && !waiting.isEmpty()) {
             own = proposals.take(room);

@@ -5,13 +5,15 @@ import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.apply.LogPosition;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements the leader's half of a [Proposer]. It combines the commands of this node's clients
 /// and the proposals (batches of commands) forwarded by followers into log entries. It has one
@@ -160,10 +162,12 @@ final class EntryProposer {
     /// be 0.
     ///
     /// @param term the term in which this node leads
+    /// @param second the time for the entry, or 0
     /// @return a task that submits the entry
-    Runnable take(long term) {
+    Runnable take(long term, long second) {
         EntryInFlight entry =
-                EntryInFlight.take(forwarded, proposals, term, forwarded.hasPassed(passedBy));
+                EntryInFlight.take(
+                        forwarded, proposals, term, second, forwarded.hasPassed(passedBy));
         if (entry.own() != null) {
             passedBy = forwarded.mark();
         }

@@ -2,6 +2,9 @@ package io.lattice.raft.write;
 
 import io.lattice.proto.command.Proposal;
 import io.lattice.raft.write.CommandQueue.Pending;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -9,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Builds this node's proposals (batches of commands) from the command queue. It tracks them by
 /// sequence number while they are in flight or their outcome is unknown, so that the callers get
@@ -53,16 +55,21 @@ final class PendingProposals {
     /// Builds and registers a proposal of up to `bytesMax` bytes, but with at least one command.
     PendingProposal take(long bytesMax) {
         Proposal.Builder proposal =
-                Proposal.newBuilder()
-                        .setOrigin(origin)
-                        .setSequence(++lastSequence)
-                        .setSyncLater(syncLater.getAsBoolean());
+                Proposal.newBuilder().setOrigin(origin).setSequence(++lastSequence);
         boolean hurried = waiting.isHurried();
         List<Pending> taken = waiting.takeInto(proposal, bytesMax);
+        proposal.setSyncLater(
+                syncLater.getAsBoolean() && taken.stream().noneMatch(PendingProposals::needsSync));
         PendingProposal own =
                 new PendingProposal(proposal.build(), taken, waiting.takeEarly(), hurried);
         bySequence.put(own.sequence(), own);
         return own;
+    }
+
+    /// Returns whether something outside the cluster relies on a command, so that a power cut must
+    /// not take it back.
+    private static boolean needsSync(Pending pending) {
+        return pending.command().hasBackupMark() || pending.command().hasImportStep();
     }
 
     /// Unregisters a proposal and requeues its commands ahead of those that arrived later.

@@ -10,6 +10,9 @@ import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -17,7 +20,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Batches concurrent mutations into Raft log entries, and delivers each outcome to its caller. The
 /// leader has one entry in flight at a time, unless its followers are far away ([Overlap]). The
@@ -66,6 +68,7 @@ public final class Proposer {
     private boolean stopped;
 
     private volatile @Nullable AllVotersAck answers;
+    private volatile LongSupplier seconds = () -> 0;
 
     /// The callback that receives the result of a proposed command. Exactly one of its methods is
     /// called, exactly once.
@@ -122,6 +125,12 @@ public final class Proposer {
         } finally {
             lock.unlock();
         }
+    }
+
+    /// Sets the source of the time that this node puts into its entries while it leads, in seconds
+    /// since 1970. With 0, an entry has no time.
+    public void stampBy(LongSupplier clock) {
+        seconds = clock;
     }
 
     /// Starts the submitter thread.
@@ -269,7 +278,9 @@ public final class Proposer {
             return refusal;
         }
         if (leads) {
-            return commands() > 0 && nanosToWait(true) == 0 ? entries.take(term) : null;
+            return commands() > 0 && nanosToWait(true) == 0
+                    ? entries.take(term, seconds.getAsLong())
+                    : null;
         }
         String leader = forwarder.leader();
         return leader != null && !waiting.isEmpty() && nanosToWait(false) == 0

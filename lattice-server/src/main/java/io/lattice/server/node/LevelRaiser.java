@@ -9,20 +9,19 @@ import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Completes a rolling upgrade by raising a Raft group's feature level, the replicated number that
 /// determines which features the members may use. Once all members run a version with a higher
 /// level, the leader proposes that level. After that, an older version cannot rejoin the group.
 /// Polls every second until the group has reached this version's level.
-///
-/// [FeatureLevel#LARGE_COMMANDS] is an exception, because few clusters need it. Only a node that
-/// accepts large requests proposes it, so that the other clusters can still be rolled back.
 final class LevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(LevelRaiser.class);
     private static final long POLL_MS = 1_000;
@@ -30,7 +29,7 @@ final class LevelRaiser {
     private final String groupName;
     private final GroupHandle group;
     private final ScheduledExecutorService scheduler;
-    private final boolean acceptsLargeRequests;
+
     private volatile boolean stopping;
 
     /// Whether a read index has succeeded since the last poll. An outdated store may not show that
@@ -43,13 +42,8 @@ final class LevelRaiser {
     /// Creates the level raiser of one group.
     ///
     /// @param scheduler the scheduler that all groups share
-    /// @param messageBytesMax the size of the largest message that this node accepts from clients
-    LevelRaiser(
-            String groupName,
-            GroupHandle group,
-            ScheduledExecutorService scheduler,
-            int messageBytesMax) {
-        this.acceptsLargeRequests = messageBytesMax > FeatureLevel.SMALL_COMMAND_BYTES_MAX;
+
+    LevelRaiser(String groupName, GroupHandle group, ScheduledExecutorService scheduler) {
         this.groupName = groupName;
         this.group = group;
         this.scheduler = scheduler;
@@ -82,7 +76,7 @@ final class LevelRaiser {
                 return;
             }
             int common = commonLevel(view.members());
-            if (common > level && proposes(common)) {
+            if (common > level && group.view().isReadyLeader()) {
                 group.readIndex()
                         .await(
                                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(POLL_MS),
@@ -101,12 +95,6 @@ final class LevelRaiser {
         } catch (RejectedExecutionException e) {
             LOG.debug("the node stops", e);
         }
-    }
-
-    private boolean proposes(int level) {
-        return level == FeatureLevel.LARGE_COMMANDS
-                ? acceptsLargeRequests
-                : group.view().isReadyLeader();
     }
 
     /// Returns the lowest feature level among the Raft members. A member that has not published its

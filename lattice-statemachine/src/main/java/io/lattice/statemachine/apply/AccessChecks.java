@@ -8,6 +8,7 @@ import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.txn.LeasedKeys;
 import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
+
 import org.jspecify.annotations.Nullable;
 
 /// Checks at apply time whether the user who sent a command has permission to run it. The check
@@ -56,6 +57,8 @@ final class AccessChecks {
                     LEASE_GRANT,
                     LEASE_RENEW,
                     ALARM,
+                    BACKUP_MARK,
+                    IMPORT_STEP,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
                     RAISE_LEVEL,

@@ -11,10 +11,12 @@ import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
 import io.lattice.statemachine.txn.ResponseHeaders;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Activates and deactivates a tenant's etcd alarms (NOSPACE and CORRUPT), and decides which
 /// commands the active alarms forbid. NOSPACE forbids puts, transactions that contain a put, and
@@ -53,12 +55,14 @@ final class AlarmOperations {
         return switch (command.getOperationCase()) {
             case PUT, LEASE_GRANT -> true;
             case TXN -> RequestChecks.hasPut(command.getTxn());
+            case IMPORT_STEP -> command.getImportStep().hasAppend();
             case DELETE_RANGE,
                     COMPACT,
                     LEASE_REVOKE,
                     LEASE_RENEW,
                     ALARM,
                     AUTH,
+                    BACKUP_MARK,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
                     RAISE_LEVEL,
@@ -70,10 +74,11 @@ final class AlarmOperations {
 
     private static boolean writes(Command command) {
         return switch (command.getOperationCase()) {
-            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE -> true;
+            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, IMPORT_STEP -> true;
             case LEASE_RENEW,
                     ALARM,
                     AUTH,
+                    BACKUP_MARK,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
                     RAISE_LEVEL,

@@ -8,6 +8,7 @@ import io.lattice.proto.etcdserverpb.DeleteRangeResponse;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.PutResponse;
 import io.lattice.proto.etcdserverpb.TxnRequest;
+import io.lattice.proto.store.BackupMark;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.lease.Lessor;
@@ -20,6 +21,7 @@ import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.ResponseBudget;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.txn.TxnExecutor;
+
 import org.jspecify.annotations.Nullable;
 
 /// Applies one replicated command, such as a put, a transaction or a lease grant. It first checks
@@ -31,6 +33,7 @@ final class CommandApplier {
     private final LeaseLookup leases;
     private final LeaseOperations leaseOperations;
     private final AuthOperations authOperations;
+    private final ImportOperations imports;
     private final AccessChecks access;
     private final ResponseHeaders headers;
 
@@ -39,6 +42,7 @@ final class CommandApplier {
         this.leases = lessor::exists;
         this.leaseOperations = new LeaseOperations(lessor, headers);
         this.authOperations = new AuthOperations(tokens, headers);
+        this.imports = new ImportOperations(lessor);
         this.access = new AccessChecks(lessor);
     }
 
@@ -68,7 +72,11 @@ final class CommandApplier {
             boolean wantsOutcome,
             ResponseBudget room,
             int keyspace) {
-        Refusal forbidden = AlarmOperations.refusal(batch.keyspace(keyspace).alarms(), command);
+        Keyspace state = batch.keyspace(keyspace);
+        Refusal forbidden = ImportOperations.refusal(state, command);
+        if (forbidden == null) {
+            forbidden = AlarmOperations.refusal(state.alarms(), command);
+        }
         if (forbidden == null) {
             forbidden = access.refusal(batch, keyspace, command);
         }
@@ -88,6 +96,8 @@ final class CommandApplier {
             case ALARM -> AlarmOperations.apply(batch, keyspace, command.getAlarm(), headers);
             case LEASE_TICK -> leaseOperations.tick(batch, command.getLeaseTick(), position.term());
             case AUTH -> authOperations.apply(batch, keyspace, command.getAuth(), position.index());
+            case BACKUP_MARK -> mark(batch, keyspace, command.getBackupMark());
+            case IMPORT_STEP -> imports.apply(batch, keyspace, command.getImportStep());
             case CHANGE_MEMBERS ->
                     MemberOperations.change(
                             batch, command.getChangeMembers(), batch.keyspace(keyspace).revision());
@@ -153,5 +163,17 @@ final class CommandApplier {
         CompactionResponse response =
                 CompactionResponse.newBuilder().setHeader(headers.at(before.revision())).build();
         return new Outcome.Applied(response, before.revision());
+    }
+
+    /// Replaces the backup mark if the proposer has seen the current one. A hold cannot bring back
+    /// history that may already have left the disk.
+    private static Outcome mark(EntryBatch batch, int keyspace, BackupMark mark) {
+        Keyspace before = batch.keyspace(keyspace);
+        if (mark.getVersion() != before.backup().getVersion() + 1
+                || (mark.getHeld() && mark.getRevision() < before.releasedRevision())) {
+            return new Outcome.Refused(Refusal.STALE_BACKUP_MARK);
+        }
+        batch.setBackup(keyspace, mark);
+        return new Outcome.Applied(mark, before.revision());
     }
 }

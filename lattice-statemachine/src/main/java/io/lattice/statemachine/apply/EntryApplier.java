@@ -22,12 +22,14 @@ import io.lattice.statemachine.storage.WriteBuffer;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseBudget;
 import io.lattice.statemachine.txn.ResponseHeaders;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
-import org.jspecify.annotations.Nullable;
 
 /// Applies committed Raft log entries to the store, normally with one atomic write batch per entry.
 /// An entry holds a list of proposals, and a proposal holds the commands (client requests or
@@ -132,7 +134,7 @@ final class EntryApplier {
         Map<Integer, Long> compactions = new HashMap<>();
         StoreMetadata swept = sweep(before, position.index(), lastTick >= 0, compactions);
         try {
-            return new Run(swept, position, lastTick, compactions, watched)
+            return new Run(swept, position, batch.getSecond(), lastTick, compactions, watched)
                     .apply(batch, wantsOutcomes);
         } finally {
             lessor.entryEnded();
@@ -181,6 +183,7 @@ final class EntryApplier {
     /// Holds the working state while one log entry is applied, across all of its write batches.
     private final class Run {
         private final LogPosition position;
+        private final long second;
         private final int lastTick;
         private final Map<Integer, Long> compactions;
         private final boolean watched;
@@ -195,10 +198,12 @@ final class EntryApplier {
         Run(
                 StoreMetadata before,
                 LogPosition position,
+                long second,
                 int lastTick,
                 Map<Integer, Long> compactions,
                 boolean watched) {
             this.position = position;
+            this.second = second;
             this.lastTick = lastTick;
             this.compactions = compactions;
             this.watched = watched;
@@ -219,7 +224,8 @@ final class EntryApplier {
                             buffer,
                             before,
                             lessor.links(),
-                            limits);
+                            limits,
+                            second);
             if (watched && !parted) {
                 next.keepChanges();
             }

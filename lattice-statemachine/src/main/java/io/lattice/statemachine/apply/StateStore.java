@@ -4,6 +4,7 @@ import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.count.KeyCounts;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.mvcc.Compactor;
@@ -21,11 +22,13 @@ import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
-import org.jspecify.annotations.Nullable;
 
 /// The on-disk state machine of one Raft group. It applies log entries in order and exposes the
 /// latest state to readers through views, which are consistent read snapshots. The state is divided
@@ -170,9 +173,8 @@ public final class StateStore implements AutoCloseable {
             publish(after);
             watches.publish(after, result.changes(), result.untold());
             result.compactions()
-                    .forEach((keyspace, revision) ->
-                            compactor.schedule(
-                                    keyspace, after.sweeps().droppable(keyspace, revision)));
+                    .keySet()
+                    .forEach(keyspace -> compactor.schedule(keyspace, after.droppable(keyspace)));
             result.compactions().forEach(counts.newest().past()::compacted);
             return result.outcomes();
         } catch (RuntimeException | Error e) {
@@ -252,6 +254,11 @@ public final class StateStore implements AutoCloseable {
         return published.keyspaces();
     }
 
+    /// Returns the feature level that all members support. Any thread may call this.
+    public int featureLevel() {
+        return published.featureLevel();
+    }
+
     /// Returns the number of leases in all keyspaces. Any thread may call this.
     public int leaseCount() {
         return applier.lessor().count();
@@ -269,9 +276,14 @@ public final class StateStore implements AutoCloseable {
 
     /// Returns a future that completes once the history freed by a compaction at `revision` is
     /// durably deleted. A client's `physical` compaction waits for this. Call it after the
-    /// compaction has been applied.
+    /// compaction has been applied. It does not wait for history that the backup holds.
     public CompletableFuture<Void> compacted(int keyspace, long revision) {
-        return compactor.finished(keyspace, revision);
+        Keyspace known = keyspaces().get(keyspace);
+        return compactor.finished(
+                keyspace,
+                known.holdsCompactedHistory()
+                        ? Math.min(revision, known.releasedRevision())
+                        : revision);
     }
 
     /// Writes a consistent, durable copy of the store to `target`, which must not exist, and

@@ -1,6 +1,7 @@
 package io.lattice.statemachine.backup;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
 import io.lattice.proto.etcdserverpb.AlarmMember;
@@ -16,6 +17,7 @@ import io.lattice.statemachine.mvcc.HistoryWriter;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -31,8 +33,6 @@ import java.util.function.LongConsumer;
 ///
 /// Every record is validated, because a file whose SHA-256 was not verified may contain anything.
 public final class KeyspaceRestore {
-    /// The highest revision that a restore accepts. It leaves room for all future writes.
-    private static final long REVISION_MAX = Long.MAX_VALUE / 2;
 
     private final SnapshotFile file;
     private final HistoryWriter writer;
@@ -87,32 +87,54 @@ public final class KeyspaceRestore {
         }
     }
 
-    private Restored run(int keyspace, long bump) throws IOException {
+    /// Passes a snapshot to a writer without finishing it, so that later changes can follow.
+    ///
+    /// @param progress receives the size of each record that has been read
+    /// @throws BoltException if the snapshot is damaged
+    public static Loaded load(
+            SnapshotFile file, HistoryWriter writer, int keyspace, LongConsumer progress)
+            throws IOException {
+        return new KeyspaceRestore(file, writer, true, progress).load(keyspace);
+    }
+
+    /// The arguments for [HistoryWriter#finish] after a snapshot.
+    public record Loaded(Keyspace counters, long droppedUpTo) {}
+
+    private Loaded load(int keyspace) throws IOException {
         BoltFile database = file.database();
         SnapshotFile.Meta meta = file.meta();
         database.read(EtcdSchema.ALARM, (key, _) -> addAlarm(key));
         database.read(EtcdSchema.LEASE, (_, value) -> addLease(value));
         database.read(EtcdSchema.KEY, this::addRecord);
-        long revision = raised(Math.max(last.main(), meta.compactRevision()), bump);
-        AuthState auth = users(database);
-        Keyspace counters =
-                new Keyspace(
-                        keyspace,
-                        revision,
-                        bump > 0 ? revision : meta.compactRevision(),
-                        alarms,
-                        auth);
-        writer.finish(counters, meta.finished());
-        return new Restored(revision, records, leases, auth.users().size());
+        long revision = Math.max(Revision.EMPTY, Math.max(last.main(), meta.compactRevision()));
+        return new Loaded(
+                Keyspace.empty(keyspace)
+                        .atRevision(revision)
+                        .compactedAt(meta.compactRevision())
+                        .withAlarms(alarms)
+                        .withAuth(users(database)),
+                meta.finished());
     }
 
-    private static long raised(long newest, long bump) throws BoltException {
-        if (newest > REVISION_MAX - bump) {
+    private Restored run(int keyspace, long bump) throws IOException {
+        Loaded loaded = load(keyspace);
+        Keyspace counters = raised(loaded.counters, bump);
+        writer.finish(counters, loaded.droppedUpTo);
+        return new Restored(counters.revision(), records, leases, counters.auth().users().size());
+    }
+
+    /// Returns a keyspace whose revision is raised by `bump`. If that is positive, all earlier
+    /// revisions are marked as compacted.
+    ///
+    /// @throws BoltException if the revision would be too high
+    public static Keyspace raised(Keyspace counters, long bump) throws BoltException {
+        if (counters.revision() > Revision.RESTORED_MAX - bump) {
             throw new BoltException(
                     "found revision %d, to be raised by %d; allowed %d at the most"
-                            .formatted(newest, bump, REVISION_MAX));
+                            .formatted(counters.revision(), bump, Revision.RESTORED_MAX));
         }
-        return Math.max(Revision.EMPTY, newest) + bump;
+        long revision = counters.revision() + bump;
+        return bump > 0 ? counters.atRevision(revision).compactedAt(revision) : counters;
     }
 
     private static AuthState users(BoltFile database) throws IOException {

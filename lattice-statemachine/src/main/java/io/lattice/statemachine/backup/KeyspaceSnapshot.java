@@ -1,6 +1,7 @@
 package io.lattice.statemachine.backup;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
 import io.lattice.proto.etcdserverpb.AlarmMember;
@@ -14,9 +15,13 @@ import io.lattice.statemachine.mvcc.RecordCodec;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
+
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
 
@@ -49,6 +54,13 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         this.keyspace = keyspace;
         this.storageVersion = storageVersion;
         this.check = check;
+    }
+
+    /// Writes the snapshot file: the database, followed by its SHA-256.
+    public void writeFile(OutputStream out) throws IOException {
+        MessageDigest sha256 = SnapshotFile.sha256();
+        BoltWriter.write(this, BoltWriter.measure(this), new DigestOutputStream(out, sha256));
+        out.write(sha256.digest());
     }
 
     @Override

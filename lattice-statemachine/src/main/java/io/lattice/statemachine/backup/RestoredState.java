@@ -1,11 +1,14 @@
 package io.lattice.statemachine.backup;
 
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.storage.WriteBuffer;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -52,10 +55,22 @@ public final class RestoredState {
         this.group = group;
     }
 
-    /// Returns a handle for the state of an additional Raft group. Only `--force-new-cluster`
-    /// creates such a state.
-    public static RestoredState ofFurtherGroup(Path dataDirectory, Path group) {
-        return new RestoredState(dataDirectory, FOLDER + "-" + group.getFileName(), group);
+    /// Returns a handle for the state of an additional Raft group. `--force-new-cluster` names such
+    /// a state after the group's folder. A restore names it after the group, because it does not
+    /// know the new cluster's name, from which the folder's follows.
+    public static RestoredState ofFurtherGroup(Path dataDirectory, String name, Path group) {
+        String restored = folderOfGroup(name);
+        return new RestoredState(
+                dataDirectory,
+                Files.exists(dataDirectory.resolve(restored))
+                        ? restored
+                        : FOLDER + "-" + group.getFileName(),
+                group);
+    }
+
+    /// Returns the folder in the data directory where a restore leaves an additional Raft group.
+    public static String folderOfGroup(String name) {
+        return FOLDER + "-" + name + ".group";
     }
 
     /// Returns whether a data directory holds a restored state of any group that is waiting to be
@@ -108,7 +123,9 @@ public final class RestoredState {
         return makeAt(waiting, _ -> origin, maker);
     }
 
-    private static <T> T makeAt(Path waiting, Function<T, String> origin, Maker<T> maker)
+    /// Creates a restored state in a folder of a data directory. If that fails, no partial state is
+    /// left.
+    public static <T> T makeAt(Path waiting, Function<T, String> origin, Maker<T> maker)
             throws IOException {
         Path unfinished = unfinished(waiting);
         FileTrees.delete(unfinished);
@@ -141,6 +158,10 @@ public final class RestoredState {
             buffer.delete(Family.META, KeyCodec.entryPart());
             if (!keepMembers) {
                 buffer.delete(Family.META, KeyCodec.agreedMembers());
+            }
+            // The new cluster may use revisions again, so its backups need timelines of their own.
+            for (Keyspace keyspace : StoreMetadata.load(store).keyspaces().all()) {
+                buffer.delete(Family.META, KeyCodec.backupMark(keyspace.id()));
             }
             store.write(buffer);
             store.flush();

@@ -14,11 +14,14 @@ public final class FeatureLevel {
     /// The largest command at level 0. A member of that level stops at a log entry above 8 MiB.
     public static final int SMALL_COMMAND_BYTES_MAX = 7 << 20;
 
+    /// The level from which the log may hold the leader's time, backup marks and imports.
+    public static final int BACKUPS = 2;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return LARGE_COMMANDS;
+        return BACKUPS;
     }
 }

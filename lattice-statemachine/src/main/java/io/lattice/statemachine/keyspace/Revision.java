@@ -12,6 +12,10 @@ public record Revision(long main, int sub) implements Comparable<Revision> {
     /// The compact revision of a keyspace that was never compacted, etcd's own initial value.
     public static final long NEVER_COMPACTED = -1;
 
+    /// The highest revision that a restore or an import accepts. It leaves room for all future
+    /// writes.
+    public static final long RESTORED_MAX = Long.MAX_VALUE / 2;
+
     @Override
     public int compareTo(Revision other) {
         int byMain = Long.compare(main, other.main);

@@ -10,6 +10,9 @@ import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -18,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks which keys are attached to each lease. It combines the keys in the store, which reflects
 /// the state before the log entry being applied, with the keys that this entry has attached so far.
@@ -99,6 +101,11 @@ final class LeaseKeys implements LeaseLinks {
     int storedCount(LeaseId lease) {
         Stored stored = storedKeys.get(lease);
         return stored == null ? 0 : stored.count;
+    }
+
+    /// Returns whether the lease had keys before the current entry, or has got any in it.
+    boolean mayHaveKeys(LeaseId lease) {
+        return storedKeys.containsKey(lease) || attachedNow.containsKey(lease);
     }
 
     /// Deletes the lease's keys in key order and returns their number. If the keys would take too

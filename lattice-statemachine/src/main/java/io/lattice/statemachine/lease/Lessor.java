@@ -14,11 +14,13 @@ import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Manages all leases of the store. It grants, renews and revokes leases, and revokes expired ones
 /// when the lease clock advances.
@@ -41,6 +43,10 @@ public final class Lessor {
     /// Once a log entry's batch is large, leases with at least this many keys are deleted by a
     /// sweep (in steps, before later entries), because one command may revoke thousands of leases.
     private static final int LARGE_ENTRY_KEYS_MIN = 16;
+
+    /// How long an imported lease is kept before it is checked for keys. Nobody renews it, so it
+    /// ends only once it has none.
+    private static final long IMPORTED_SECONDS = 3_600;
 
     private final Map<LeaseId, Lease> leases = new HashMap<>();
     private final ExpiryQueue queue = new ExpiryQueue();
@@ -133,12 +139,40 @@ public final class Lessor {
         return true;
     }
 
+    /// Creates a lease of a keyspace that is being imported, or corrects its TTL.
+    public void importLease(EntryBatch batch, int keyspace, long id, long ttlSeconds) {
+        LeaseId leaseId = new LeaseId(keyspace, id);
+        Lease known = leases.get(leaseId);
+        if (known == null || known.ttlSeconds() != ttlSeconds) {
+            replace(batch, leaseId, ttlSeconds, Math.max(ttlSeconds, IMPORTED_SECONDS));
+        }
+    }
+
+    /// Starts the TTL of all imported leases of a keyspace.
+    public void startImported(EntryBatch batch, int keyspace) {
+        leases.values().stream()
+                .filter(lease -> lease.id().keyspace() == keyspace)
+                .toList()
+                .forEach(lease ->
+                        replace(batch, lease.id(), lease.ttlSeconds(), lease.ttlSeconds()));
+    }
+
+    private void replace(EntryBatch batch, LeaseId id, long ttlSeconds, long leftSeconds) {
+        Lease known = leases.get(id);
+        if (known != null) {
+            remove(known);
+        }
+        Lease lease = new Lease(id, new LeaseRecord(ttlSeconds, deadlineMs(batch, leftSeconds)));
+        add(lease);
+        store(batch, lease);
+    }
+
     /// Renews a lease by restarting its TTL. Revokes the lease instead if it has expired.
     ///
     /// @return the TTL in seconds, or 0 if the lease does not exist or had expired
     public long renew(EntryBatch batch, int keyspace, long id) {
         Lease lease = leases.get(new LeaseId(keyspace, id));
-        if (lease == null) {
+        if (lease == null || batch.keyspace(keyspace).isArriving()) {
             return 0;
         }
         if (lease.deadlineMs() <= batch.leaseClock().nowMs()) {
@@ -178,13 +212,28 @@ public final class Lessor {
         int deleted = deleteKeys(batch, id);
         batch.dropLease(id.keyspace(), id.id());
         keys.writers().forget(id);
-        leases.remove(id);
+        remove(lease);
+        Count.LEASES_REVOKED.increment();
+        return deleted;
+    }
+
+    private void remove(Lease lease) {
+        leases.remove(lease.id());
         lease.markRevoked();
         queue.noteRevoked();
-        Count.LEASES_REVOKED.increment();
         count = leases.size();
-        countByKeyspace.merge(id.keyspace(), -1, Integer::sum);
-        return deleted;
+        countByKeyspace.merge(lease.id().keyspace(), -1, Integer::sum);
+    }
+
+    /// Handles a lease whose deadline has passed, and returns the number of deleted keys.
+    private int expire(EntryBatch batch, Lease lease) {
+        if (batch.keyspace(lease.id().keyspace()).isArriving() && keys.mayHaveKeys(lease.id())) {
+            lease.extendTo(deadlineMs(batch, IMPORTED_SECONDS));
+            store(batch, lease);
+            return 0;
+        }
+        Count.LEASES_EXPIRED.increment();
+        return revoke(batch, lease);
     }
 
     private int deleteKeys(EntryBatch batch, LeaseId id) {
@@ -220,8 +269,7 @@ public final class Lessor {
         long left = tick.getRevokeMax();
         Lease expired = queue.firstExpired(after.nowMs());
         while (expired != null) {
-            Count.LEASES_EXPIRED.increment();
-            left -= 1 + revoke(batch, expired);
+            left -= 1 + expire(batch, expired);
             expired = left > 0 ? nextWithin(batch, left, after) : null;
         }
         return true;

@@ -10,6 +10,9 @@ import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.WriteBuffer;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -20,7 +23,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Deletes the MVCC history that an etcd compaction has freed. It runs on a background thread and
 /// writes batches of bounded size.
@@ -79,7 +81,7 @@ public final class Compactor implements AutoCloseable {
         for (Keyspace keyspace : state.keyspaces().all()) {
             long mark = readMark(keyspace.id());
             finished.put(keyspace.id(), mark);
-            long target = state.sweeps().droppable(keyspace.id(), keyspace.compactRevision());
+            long target = state.droppable(keyspace.id());
             if (target > mark) {
                 targets.put(keyspace.id(), target);
             }
@@ -89,8 +91,7 @@ public final class Compactor implements AutoCloseable {
     }
 
     /// Queues a compaction. Call this only after the batch that set the compact revision has been
-    /// written. The revision must be below that of any unfinished sweep (a large deletion that is
-    /// written in steps); see [Sweeps#droppable].
+    /// written. The revision must not be above [StoreMetadata#droppable].
     public void schedule(int keyspace, long revision) {
         synchronized (lock) {
             if (revision <= finished.getOrDefault(keyspace, Revision.NEVER_COMPACTED)) {
@@ -204,6 +205,7 @@ public final class Compactor implements AutoCloseable {
         byte[] end = KeyCodec.event(keyspace, target + 1, 0);
         CompactionPace pace = new CompactionPace(writes);
         long pauseNanos = 0;
+        long timesDropped = next.main();
         boolean more = true;
         while (more) {
             if (!pause(pauseNanos)) {
@@ -212,6 +214,7 @@ public final class Compactor implements AutoCloseable {
             pace.began();
             buffer.clear();
             int taken = 0;
+
             byte[] from = KeyCodec.event(keyspace, next.main(), next.sub());
             try (Cursor events = store.passingCursor(Family.EVENTS, from, end)) {
                 while (events.valid() && taken < EVENTS_PER_BATCH) {
@@ -232,7 +235,12 @@ public final class Compactor implements AutoCloseable {
             }
             // Store the target as progress only when all is done, because one revision may have
             // more events than fit in a batch.
-            writeMark(keyspace, more ? Math.min(next.main(), target - 1) : target);
+            long reached = more ? Math.min(next.main(), target - 1) : target;
+            KeyspaceRecords.putCounter(buffer, KeyCodec.compacted(keyspace), reached);
+            try (TimeMarks times = new TimeMarks(store, keyspace)) {
+                times.drop(buffer, timesDropped, reached);
+            }
+            timesDropped = reached;
             try (Activity.Run run = Activity.COMPACTION_BATCH.begin()) {
                 store.write(buffer);
                 run.succeed();
@@ -340,12 +348,6 @@ public final class Compactor implements AutoCloseable {
     private long readMark(int keyspace) {
         byte[] mark = store.get(Family.META, KeyCodec.compacted(keyspace));
         return mark == null ? Revision.NEVER_COMPACTED : KeyCodec.getLong(mark, 0);
-    }
-
-    private void writeMark(int keyspace, long main) {
-        byte[] mark = new byte[Long.BYTES];
-        KeyCodec.putLong(mark, 0, main);
-        buffer.put(Family.META, KeyCodec.compacted(keyspace), mark);
     }
 
     private static CancellationException closed() {

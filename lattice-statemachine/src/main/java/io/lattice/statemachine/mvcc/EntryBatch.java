@@ -4,8 +4,10 @@ import static io.lattice.statemachine.storage.KeyCodec.putLong;
 
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.etcdserverpb.AlarmMember;
-import io.lattice.proto.etcdserverpb.AlarmResponse;
-import io.lattice.statemachine.auth.AuthRecords;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.history.TimeMark;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.count.KeyCounts;
 import io.lattice.statemachine.keyspace.AgreedMembers;
@@ -18,11 +20,13 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// Collects all changes of one Raft log entry for a single atomic write to the store. An entry can
 /// hold many commands, from different clients. They are applied in order, and each sees the effects
@@ -44,6 +48,7 @@ public final class EntryBatch {
     private final StoreMetadata before;
     private final LeaseLinks links;
     private final SweepLimits limits;
+    private final long second;
     private final Map<Integer, Keyspace> changed = new HashMap<>();
     private final Map<Integer, Long> compactions = new HashMap<>();
     private Map<String, PublishMember> members;
@@ -57,6 +62,8 @@ public final class EntryBatch {
 
     /// Starts a batch on top of the state before the log entry. The buffer must be empty, and the
     /// batch owns it until it is written.
+    ///
+    /// @param second the leader's wall clock in the entry, or 0 if the entry has none
     public EntryBatch(
             StoreReader store,
             HeaderCache headers,
@@ -65,7 +72,9 @@ public final class EntryBatch {
             WriteBuffer buffer,
             StoreMetadata before,
             LeaseLinks links,
-            SweepLimits limits) {
+            SweepLimits limits,
+            long second) {
+        this.second = second;
         this.buffer = buffer;
         this.overlay = new Overlay(store, headers, records, counts, before);
         this.before = before;
@@ -154,6 +163,61 @@ public final class EntryBatch {
         lastUsed = keyspace;
     }
 
+    /// Returns a keyspace that has just got another revision, after writing a time mark if that
+    /// revision is the first in its second.
+    Keyspace timed(Keyspace keyspace) {
+        return marked(keyspace, keyspace.revision(), second);
+    }
+
+    private Keyspace marked(Keyspace keyspace, long revision, long at) {
+        if (at <= keyspace.markedSecond()) {
+            return keyspace;
+        }
+        TimeMarks.put(buffer, keyspace.id(), revision, at);
+        return keyspace.markedAt(at);
+    }
+
+    /// Stores an imported time mark, unless the keyspace has one that is as recent.
+    public void importTime(int keyspace, TimeMark mark) {
+        committed(marked(keyspace(keyspace), mark.getRevision(), mark.getSecond()));
+    }
+
+    /// Stores an imported change, which must come after all changes of the keyspace. Watchers are
+    /// not notified.
+    public void importChange(int keyspace, KeyChange change) {
+        PendingKey pending = overlay.touch(KeyCodec.current(keyspace, change.getKey()));
+        byte[] record = PortableChanges.record(change);
+        Events.write(
+                buffer, PortableChanges.revision(change), pending.key(), pending.live(), record);
+        pending.change(change.getDeleted() ? null : record, change.getRevision());
+        if (change.getLease() != 0) {
+            links.attached(change.getLease(), pending.key());
+        }
+        raiseRevision(keyspace, change.getRevision());
+    }
+
+    /// Raises the revision of a keyspace without a change, unless it is that high already.
+    public void raiseRevision(int keyspace, long revision) {
+        Keyspace known = keyspace(keyspace);
+        if (revision > known.revision()) {
+            if (known.revision() == before.keyspace(keyspace).revision()) {
+                leaveUntold(KeyRange.all(keyspace));
+            }
+            committed(known.atRevision(revision));
+        }
+    }
+
+    /// Sets the residence, which takes effect for the next command.
+    public void setResidence(int keyspace, Residence residence) {
+        committed(keyspace(keyspace).withResidence(residence));
+    }
+
+    /// Sets the backup mark. The [Compactor] later deletes the history that its hold releases.
+    public void setBackup(int keyspace, BackupMark mark) {
+        committed(keyspace(keyspace).withBackup(mark));
+        compactions.put(keyspace, keyspace(keyspace).compactRevision());
+    }
+
     void count(long puts, long deletions) {
         operations = operations.plus(puts, deletions);
     }
@@ -221,9 +285,7 @@ public final class EntryBatch {
     /// Raises the cluster's feature level.
     public void raiseLevel(int level) {
         featureLevel = level;
-        byte[] bytes = new byte[Integer.BYTES];
-        KeyCodec.putInt(bytes, 0, level);
-        buffer.put(Family.META, KeyCodec.featureLevel(), bytes);
+        StoreMetadata.writeLevel(buffer, level);
     }
 
     /// Returns the clock by which leases expire, after the commands applied so far.
@@ -286,7 +348,7 @@ public final class EntryBatch {
         overlay.makeRoom();
     }
 
-    /// Returns the highest compact revision that this batch has set, per keyspace.
+    /// Returns the compact revision of each keyspace that may have more history to remove.
     public Map<Integer, Long> compactions() {
         return compactions;
     }
@@ -317,7 +379,7 @@ public final class EntryBatch {
         Keyspaces keyspaces = before.keyspaces();
         for (Keyspace keyspace : changed.values()) {
             keyspaces = keyspaces.with(keyspace);
-            writeChanged(keyspace, before.keyspaces().get(keyspace.id()));
+            KeyspaceRecords.write(buffer, before.keyspace(keyspace.id()), keyspace);
         }
         boolean begunOrChanged = sweeps() != before.sweeps();
         Sweeps sweeps = begunOrChanged ? sweeps().steppedBefore(entry) : sweeps();
@@ -346,29 +408,5 @@ public final class EntryBatch {
         putLong(position, Long.BYTES, index);
         buffer.put(Family.META, KeyCodec.appliedPosition(), position);
         return after;
-    }
-
-    private void writeChanged(Keyspace after, Keyspace earlier) {
-        if (after.revision() != earlier.revision()) {
-            putCounter(KeyCodec.revision(after.id()), after.revision());
-        }
-        if (after.compactRevision() != earlier.compactRevision()) {
-            putCounter(KeyCodec.compactRevision(after.id()), after.compactRevision());
-        }
-        if (!after.alarms().equals(earlier.alarms())) {
-            buffer.put(
-                    Family.META,
-                    KeyCodec.alarms(after.id()),
-                    AlarmResponse.newBuilder().addAllAlarms(after.alarms()).build().toByteArray());
-        }
-        if (after.auth() != earlier.auth()) {
-            AuthRecords.write(buffer, after.id(), earlier.auth(), after.auth());
-        }
-    }
-
-    private void putCounter(byte[] key, long value) {
-        byte[] bytes = new byte[Long.BYTES];
-        putLong(bytes, 0, value);
-        buffer.put(Family.META, key, bytes);
     }
 }

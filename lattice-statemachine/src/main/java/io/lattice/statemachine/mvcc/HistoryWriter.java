@@ -1,18 +1,22 @@
 package io.lattice.statemachine.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.lattice.proto.etcdserverpb.AlarmResponse;
-import io.lattice.statemachine.auth.AuthRecords;
+
+import io.lattice.proto.history.TimeMark;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
+import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// Imports the MVCC history of one keyspace (one tenant's keys) into a store that is not serving
 /// yet, as a snapshot restore does. The caller passes the changes in revision order, and they are
@@ -28,6 +32,9 @@ public final class HistoryWriter {
     private final RocksStore store;
     private final int keyspace;
     private final WriteBuffer buffer;
+
+    /// What the store held before this keyspace.
+    private final StoreMetadata others;
 
     /// The keys that the current batch changes. The store still holds their state before the batch.
     private final Map<ByteString, Touched> touched = new HashMap<>();
@@ -50,11 +57,12 @@ public final class HistoryWriter {
 
     /// Creates a writer for one keyspace.
     ///
-    /// @param store a store that holds no data of the keyspace
+    /// @param store a store that holds no data of the keyspace, but may hold other restored ones
     public HistoryWriter(RocksStore store, int keyspace) {
         this.store = store;
         this.keyspace = keyspace;
         this.buffer = store.newBuffer();
+        this.others = StoreMetadata.load(store);
     }
 
     /// Adds a put to the history.
@@ -70,7 +78,7 @@ public final class HistoryWriter {
             ByteString value) {
         Touched key = touch(userKey, version == 1);
         byte[] record = RecordCodec.encode(create, at, version, lease, value);
-        write(at, key, record);
+        Events.write(buffer, at, key.key, key.live, record);
         key.live = record;
         endFullBatch();
     }
@@ -78,11 +86,7 @@ public final class HistoryWriter {
     /// Adds a deletion to the history.
     public void delete(Revision at, ByteString userKey) {
         Touched key = touch(userKey, false);
-        write(at, key, RecordCodec.TOMBSTONE);
-        buffer.put(
-                Family.VERSIONS,
-                KeyCodec.version(key.key, at.main(), at.sub()),
-                StoredKeys.VERSION_ENTRY);
+        Events.write(buffer, at, key.key, key.live, RecordCodec.TOMBSTONE);
         key.live = null;
         endFullBatch();
     }
@@ -95,22 +99,6 @@ public final class HistoryWriter {
             touched.put(userKey, known);
         }
         return known;
-    }
-
-    private void write(Revision at, Touched key, byte[] record) {
-        byte[] old = key.live;
-        if (old != null && StoredKeys.isIndexed(old)) {
-            buffer.put(
-                    Family.VERSIONS,
-                    KeyCodec.version(
-                            key.key, RecordCodec.modRevision(old), RecordCodec.modSub(old)),
-                    StoredKeys.VERSION_ENTRY);
-        }
-        buffer.put(
-                Family.EVENTS,
-                KeyCodec.event(keyspace, at.main(), at.sub()),
-                EventCodec.head(RecordCodec.isTombstone(record), old, key.key),
-                record);
     }
 
     private static long leaseOf(byte @Nullable [] record) {
@@ -154,44 +142,44 @@ public final class HistoryWriter {
         endFullBatch();
     }
 
-    /// Writes the last batch and the keyspace's revisions, alarms, users and roles, then flushes
-    /// the store. The store's applied position is then log index 0 in term 0, which precedes the
-    /// term of any leader.
+    /// Deletes a lease that has no keys.
+    public void dropLease(long lease) {
+        buffer.delete(Family.LEASES, KeyCodec.lease(keyspace, lease));
+        endFullBatch();
+    }
+
+    /// Stores a time mark.
+    public void putTime(TimeMark mark) {
+        TimeMarks.put(buffer, keyspace, mark.getRevision(), mark.getSecond());
+        endFullBatch();
+    }
+
+    /// Writes what was added so far, and returns the store to read it from.
+    public StoreReader written() {
+        endBatch();
+        return store;
+    }
+
+    /// Writes the last batch and the state of the keyspace, then flushes the store. The store's
+    /// applied position is then log index 0 in term 0, which precedes the term of any leader.
     ///
-    /// @param counters the revisions, alarms, users and roles of the keyspace
     /// @param droppedUpTo see [ReadView#droppedUpTo]; the store itself removes the freed history
     ///     between this revision and the compact revision
     public void finish(Keyspace counters, long droppedUpTo) {
         endBatch();
-        boolean hasUsers = counters.auth() != AuthState.EMPTY;
-        StoreMetadata.writeFormat(buffer, hasUsers, outOfLine);
-        if (hasUsers) {
-            AuthRecords.write(buffer, keyspace, AuthState.EMPTY, counters.auth());
+        StoreMetadata.writeFormat(
+                buffer,
+                others.keyspaces().haveUsers() || counters.auth() != AuthState.EMPTY,
+                others.outOfLine() || outOfLine);
+        if (counters.markedSecond() > 0) {
+            StoreMetadata.writeLevel(buffer, FeatureLevel.BACKUPS);
         }
-        putCounter(KeyCodec.revision(keyspace), counters.revision());
-        if (counters.compactRevision() != Revision.NEVER_COMPACTED) {
-            putCounter(KeyCodec.compactRevision(keyspace), counters.compactRevision());
-        }
+        KeyspaceRecords.write(buffer, Keyspace.empty(keyspace), counters);
         if (droppedUpTo != Revision.NEVER_COMPACTED) {
-            putCounter(KeyCodec.compacted(keyspace), droppedUpTo);
-        }
-        if (!counters.alarms().isEmpty()) {
-            buffer.put(
-                    Family.META,
-                    KeyCodec.alarms(keyspace),
-                    AlarmResponse.newBuilder()
-                            .addAllAlarms(counters.alarms())
-                            .build()
-                            .toByteArray());
+            KeyspaceRecords.putCounter(buffer, KeyCodec.compacted(keyspace), droppedUpTo);
         }
         buffer.put(Family.META, KeyCodec.appliedPosition(), new byte[2 * Long.BYTES]);
         store.write(buffer);
         store.flush();
-    }
-
-    private void putCounter(byte[] key, long value) {
-        byte[] bytes = new byte[Long.BYTES];
-        KeyCodec.putLong(bytes, 0, value);
-        buffer.put(Family.META, key, bytes);
     }
 }

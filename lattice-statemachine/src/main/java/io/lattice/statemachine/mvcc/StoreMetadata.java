@@ -4,10 +4,9 @@ import static io.lattice.statemachine.storage.KeyCodec.getInt;
 import static io.lattice.statemachine.storage.KeyCodec.getLong;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.lattice.proto.command.ClusterMembers;
 import io.lattice.proto.command.PublishMember;
-import io.lattice.proto.etcdserverpb.AlarmMember;
-import io.lattice.proto.etcdserverpb.AlarmResponse;
 import io.lattice.proto.store.EntryPart;
 import io.lattice.statemachine.auth.AuthRecords;
 import io.lattice.statemachine.keyspace.AgreedMembers;
@@ -21,9 +20,8 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StorageException;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
-import java.util.Arrays;
+
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /// The store's metadata as of one applied log entry: the log position, the state of each keyspace
@@ -93,7 +91,7 @@ public record StoreMetadata(
         try (Cursor meta = store.cursor(Family.META, new byte[0], KeyCodec.keyspaceStart(-1))) {
             while (meta.valid()) {
                 byte[] key = meta.key();
-                if (KeyCodec.isSwept(key)) {
+                if (KeyCodec.isNumerous(key)) {
                     meta.seek(KeyCodec.keyspaceEnd(KeyCodec.keyspaceOf(key)));
                 } else {
                     loader.accept(key, meta.value());
@@ -121,6 +119,13 @@ public record StoreMetadata(
         KeyCodec.putInt(
                 format, 0, outOfLine ? FORMAT_OUT_OF_LINE : between ? FORMAT_IN_BETWEEN : FORMAT);
         buffer.put(Family.META, KeyCodec.formatVersion(), format);
+    }
+
+    /// Writes the feature level that all members support.
+    static void writeLevel(WriteBuffer buffer, int level) {
+        byte[] bytes = new byte[Integer.BYTES];
+        KeyCodec.putInt(bytes, 0, level);
+        buffer.put(Family.META, KeyCodec.featureLevel(), bytes);
     }
 
     /// Records that only the first `commands` commands of a log entry have been applied.
@@ -206,6 +211,12 @@ public record StoreMetadata(
     /// Returns the revisions, alarms, users and roles of one keyspace.
     public Keyspace keyspace(int id) {
         return keyspaces.get(id);
+    }
+
+    /// Returns the revision up to which the compacted history of a keyspace may be removed. It is
+    /// below unfinished sweeps, and not above the backup's hold.
+    public long droppable(int keyspace) {
+        return sweeps.droppable(keyspace, keyspace(keyspace).releasedRevision());
     }
 
     /// Returns a copy at a later log position.
@@ -298,7 +309,7 @@ public record StoreMetadata(
         }
     }
 
-    private static void requireLength(String name, byte[] found, int expectedBytes) {
+    static void requireLength(String name, byte[] found, int expectedBytes) {
         if (found.length != expectedBytes) {
             throw new StorageException(
                     "the store is damaged: its "
@@ -333,24 +344,11 @@ public record StoreMetadata(
                 }
                 return;
             }
-            Keyspace known = keyspaces.get(keyspace);
-            if (Arrays.equals(key, KeyCodec.revision(keyspace))) {
-                keyspaces = keyspaces.with(known.atRevision(counter("revision", value)));
-            } else if (Arrays.equals(key, KeyCodec.compactRevision(keyspace))) {
-                long compacted = counter("compact revision", value);
-                keyspaces = keyspaces.with(known.compactedAt(compacted));
-            } else if (Arrays.equals(key, KeyCodec.alarms(keyspace))) {
-                keyspaces = keyspaces.with(known.withAlarms(alarms(value)));
-            } else if (KeyCodec.isAuth(key)) {
+            if (KeyCodec.isAuth(key)) {
                 auth.computeIfAbsent(keyspace, _ -> new AuthRecords.Loader()).accept(key, value);
-            }
-        }
-
-        private static List<AlarmMember> alarms(byte[] value) {
-            try {
-                return AlarmResponse.parseFrom(value).getAlarmsList();
-            } catch (InvalidProtocolBufferException e) {
-                throw new StorageException("the store is damaged: its alarms do not parse", e);
+            } else {
+                keyspaces =
+                        keyspaces.with(KeyspaceRecords.load(keyspaces.get(keyspace), key, value));
             }
         }
 
@@ -362,11 +360,6 @@ public record StoreMetadata(
                 throw new StorageException(
                         "the store is damaged: a member entry does not parse", e);
             }
-        }
-
-        private static long counter(String name, byte[] value) {
-            requireLength(name, value, Long.BYTES);
-            return getLong(value, 0);
         }
     }
 }

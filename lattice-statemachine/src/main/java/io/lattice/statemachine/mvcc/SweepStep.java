@@ -1,18 +1,22 @@
 package io.lattice.statemachine.mvcc;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.store.Sweep;
 import io.lattice.statemachine.count.KeyCounts;
+import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Performs one step of the oldest unfinished sweep. A sweep is a large deletion that takes effect
 /// at once but is written to the store in steps; see [Sweeps]. A step writes the deletion of a
@@ -94,7 +98,7 @@ public final class SweepStep {
         }
         int sub = sweep.getFirst() + sweep.getDeleted();
         boolean compacted =
-                sweep.getRevision() < before.keyspace(sweep.getKeyspace()).compactRevision();
+                sweep.getRevision() < before.keyspace(sweep.getKeyspace()).releasedRevision();
         for (Left left : keys) {
             if (left.header == null) {
                 putInPlace(sweep, left.key, sub);
@@ -186,20 +190,8 @@ public final class SweepStep {
 
     /// Writes the deletion of a record to the history, without changing the live records.
     static void writeDeletion(WriteBuffer buffer, Sweep sweep, byte[] key, byte[] old, int sub) {
-        if (StoredKeys.isIndexed(old)) {
-            buffer.put(
-                    Family.VERSIONS,
-                    KeyCodec.version(key, RecordCodec.modRevision(old), RecordCodec.modSub(old)),
-                    StoredKeys.VERSION_ENTRY);
-        }
-        buffer.put(
-                Family.EVENTS,
-                KeyCodec.event(sweep.getKeyspace(), sweep.getRevision(), sub),
-                EventCodec.head(true, old, key));
-        buffer.put(
-                Family.VERSIONS,
-                KeyCodec.version(key, sweep.getRevision(), sub),
-                StoredKeys.VERSION_ENTRY);
+        Events.write(
+                buffer, new Revision(sweep.getRevision(), sub), key, old, RecordCodec.TOMBSTONE);
     }
 
     /// Moves the early deletion of a key from its temporary sub-revision to its final one.

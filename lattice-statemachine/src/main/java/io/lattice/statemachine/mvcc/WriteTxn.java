@@ -1,16 +1,19 @@
 package io.lattice.statemachine.mvcc;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.store.Sweep;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.WriteBuffer;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// The write transaction of one command on one keyspace (one tenant's keys). All of its changes
 /// share the keyspace's next main revision. Reads see the transaction's own changes and those of
@@ -315,7 +318,7 @@ public final class WriteTxn implements KeyReader {
     public void commit() {
         batch.count(puts, deletions);
         if (changes > 0) {
-            batch.committed(begin.atRevision(nextRevision));
+            batch.committed(batch.timed(begin.atRevision(nextRevision)));
             untold.forEach(batch::leaveUntold);
         }
     }
@@ -336,9 +339,7 @@ public final class WriteTxn implements KeyReader {
     }
 
     private void delete(PendingKey pending, byte[] old) {
-        byte[] tombstoneKey = KeyCodec.version(pending.key(), nextRevision, changes);
         change(pending, old, null);
-        buffer.put(Family.VERSIONS, tombstoneKey, StoredKeys.VERSION_ENTRY);
     }
 
     /// Records one put or deletion.
@@ -346,15 +347,11 @@ public final class WriteTxn implements KeyReader {
     /// @param old the live record or its header
     private void change(PendingKey pending, byte @Nullable [] old, byte @Nullable [] record) {
         byte[] key = pending.key();
-        if (old != null && StoredKeys.isIndexed(old)) {
-            byte[] versionKey =
-                    KeyCodec.version(key, RecordCodec.modRevision(old), RecordCodec.modSub(old));
-            buffer.put(Family.VERSIONS, versionKey, StoredKeys.VERSION_ENTRY);
-        }
-        buffer.put(
-                Family.EVENTS,
-                KeyCodec.event(begin.id(), nextRevision, changes),
-                EventCodec.head(record == null, old, key),
+        Events.write(
+                buffer,
+                new Revision(nextRevision, changes),
+                key,
+                old,
                 record == null ? RecordCodec.TOMBSTONE : record);
         if (record != null) {
             if (old == null) {

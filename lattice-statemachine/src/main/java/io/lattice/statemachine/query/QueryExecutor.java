@@ -21,11 +21,13 @@ import io.lattice.statemachine.txn.ReadOnlyTxn;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.ResponseHeaders;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /// Executes read requests (Range, RangeStream, read-only Txn, HashKV and Hash) against one view,
 /// which is a consistent snapshot of the store. Each request addresses one keyspace, that is, one
@@ -216,6 +218,7 @@ public final class QueryExecutor {
     ///
     /// @throws ReadStoppedException once `stopped` returns true
     public HashKVResponse hashKv(int keyspace, long revision, BooleanSupplier stopped) {
+        requireServing(keyspace);
         requireReadable(view.keyspace(keyspace), revision);
         return KeyspaceHash.compute(view, keyspace, revision, headers, stopped);
     }
@@ -246,6 +249,7 @@ public final class QueryExecutor {
     }
 
     private void requirePermitted(int keyspace, RangeRequest request) {
+        requireServing(keyspace);
         AuthState auth = view.auth(keyspace);
         if (auth.enabled()) {
             require(caller.permissions(auth).read(request.getKey(), request.getRangeEnd()));
@@ -253,10 +257,20 @@ public final class QueryExecutor {
     }
 
     private void requirePermitted(int keyspace, TxnRequest request) {
+        requireServing(keyspace);
         AuthState auth = view.auth(keyspace);
         if (auth.enabled()) {
             // A read-only transaction attaches no key to a lease.
             require(caller.permissions(auth).txn(request, (_, _) -> true));
+        }
+    }
+
+    /// Checks that a keyspace is not being imported.
+    ///
+    /// @throws RefusalException if it is
+    public void requireServing(int keyspace) {
+        if (view.keyspaces().get(keyspace).isArriving()) {
+            throw new RefusalException(Refusal.ARRIVING);
         }
     }
 

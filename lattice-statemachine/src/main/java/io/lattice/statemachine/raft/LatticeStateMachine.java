@@ -7,6 +7,7 @@ import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.TokenListener;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.metrics.Count;
@@ -16,14 +17,7 @@ import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -43,6 +37,15 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /// The Ratis state machine of one Raft group. It applies committed batches of commands to a
 /// [StateStore] in log order. Each log entry is one batch, which can combine the commands of many
@@ -188,8 +191,20 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// Returns the newest users and roles of a keyspace that this node knows. Unlike [#store()],
     /// this method also works while no store is open.
     public AuthState auth(int keyspace) {
+        return keyspace(keyspace).auth();
+    }
+
+    /// Returns the feature level that all members support, or 0 while a snapshot is being
+    /// installed.
+    public int featureLevel() {
         StateStore current = store;
-        return (current == null ? lastKeyspaces : current.keyspaces()).get(keyspace).auth();
+        return current == null ? 0 : current.featureLevel();
+    }
+
+    /// Returns the latest state of a keyspace, even while a snapshot is being installed.
+    public Keyspace keyspace(int id) {
+        StateStore current = store;
+        return (current == null ? lastKeyspaces : current.keyspaces()).get(id);
     }
 
     /// Sets the listener that receives subsequent auth token events. See [GivenTokens].

@@ -11,7 +11,7 @@ package io.lattice.statemachine.storage;
 /// | [#EVENTS] | revision | a change: its kind, the revision it superseded, user key, the record it made |
 /// | [#LEASES] | lease id | TTL, deadline |
 /// | [#LEASE_KEYS] | lease id, user key | nothing; for each live record that has a lease |
-/// | [#META] | tag (, name) | counters of the keyspace; under keyspace 0 those of the store |
+/// | [#META] | tag (, name) | counters and time marks of the keyspace; under keyspace 0 those of the store |
 ///
 /// A put of a value under 1 KiB writes that value twice. The copy in CURRENT serves reads, which
 /// need the value next to its key. The copy in EVENTS remains after the value is superseded, so

@@ -1,10 +1,12 @@
 package io.lattice.statemachine.storage;
 
 import com.google.protobuf.ByteString;
+
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /// Encodes and decodes the RocksDB keys of all column families. [Family] lists the layouts. Every
 /// key begins with the id of its keyspace (one tenant's key-value store). All integers are
@@ -42,11 +44,15 @@ public final class KeyCodec {
     private static final byte TAG_AUTH = 20;
     private static final byte TAG_USER = 21;
     private static final byte TAG_ROLE = 22;
+    private static final byte TAG_MARKED_SECOND = 23;
+    private static final byte TAG_BACKUP = 24;
+    private static final byte TAG_RESIDENCE = 25;
 
     /// Tags from this value on mark entries that can be very numerous.
     private static final byte TAG_WRITTEN_AGAIN = 32;
 
     private static final byte TAG_DELETED_EARLY = 33;
+    private static final byte TAG_TIME_MARK = 34;
     private static final int SWEPT_BYTES = PREFIX_BYTES + 1 + REVISION_BYTES;
     private static final VarHandle INT =
             MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
@@ -281,8 +287,9 @@ public final class KeyCodec {
         return key;
     }
 
-    /// Returns whether a `meta` key was created by [#writtenAgain] or [#deletedEarly].
-    public static boolean isSwept(byte[] metaKey) {
+    /// Returns whether a `meta` key was created by [#writtenAgain], [#deletedEarly] or [#timeMark].
+    /// These keys are the last of their keyspace.
+    public static boolean isNumerous(byte[] metaKey) {
         return metaKey[PREFIX_BYTES] >= TAG_WRITTEN_AGAIN;
     }
 
@@ -351,6 +358,33 @@ public final class KeyCodec {
     /// Returns whether a keyspace's `meta` key was created by [#authRole].
     public static boolean isAuthRole(byte[] metaKey) {
         return metaKey[PREFIX_BYTES] == TAG_ROLE;
+    }
+
+    /// Returns the `meta` key of the second in which a revision was made.
+    public static byte[] timeMark(int keyspace, long revision) {
+        byte[] key = Arrays.copyOf(meta(keyspace, TAG_TIME_MARK), PREFIX_BYTES + 1 + Long.BYTES);
+        putLong(key, PREFIX_BYTES + 1, revision);
+        return key;
+    }
+
+    /// Returns the revision in a key created by [#timeMark].
+    public static long revisionOfTimeMark(byte[] key) {
+        return getLong(key, PREFIX_BYTES + 1);
+    }
+
+    /// Returns the `meta` key of the second of a keyspace's newest time mark.
+    public static byte[] markedSecond(int keyspace) {
+        return meta(keyspace, TAG_MARKED_SECOND);
+    }
+
+    /// Returns the `meta` key of a keyspace's backup mark.
+    public static byte[] backupMark(int keyspace) {
+        return meta(keyspace, TAG_BACKUP);
+    }
+
+    /// Returns the `meta` key of a keyspace's residence.
+    public static byte[] residence(int keyspace) {
+        return meta(keyspace, TAG_RESIDENCE);
     }
 
     /// Writes a big-endian int.

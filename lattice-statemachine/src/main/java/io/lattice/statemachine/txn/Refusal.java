@@ -42,6 +42,28 @@ public enum Refusal {
     ANSWER_LOST(
             Code.RESOURCE_EXHAUSTED,
             "lattice: the request was applied, but what its answer would have is compacted"),
+    /// The tenant is being imported.
+    ARRIVING(
+            Code.UNAVAILABLE,
+            "lattice: the tenant is being restored or is a standby: it serves no clients yet"),
+    /// An import was to begin in a tenant that has data.
+    NOT_EMPTY(
+            Code.FAILED_PRECONDITION,
+            "lattice: found a tenant that has or had data; allowed one that was never used"),
+    /// A step of an import is for a tenant that is not being imported.
+    NOT_ARRIVING(
+            Code.FAILED_PRECONDITION,
+            "lattice: found a tenant that serves clients; allowed a standby or an unfinished restore"),
+    /// An import does not continue where the last one ended.
+    IMPORT_CONFLICT(Code.FAILED_PRECONDITION, "lattice: another import into the tenant is running"),
+    /// An import has records that are out of order or that no store can hold.
+    BAD_IMPORT(Code.INVALID_ARGUMENT, "lattice: the import is out of order or malformed"),
+    /// A tenant was to be opened in the middle of an import.
+    IMPORT_INCOMPLETE(
+            Code.FAILED_PRECONDITION,
+            "lattice: the tenant's copy is incomplete: let the restore or the standby continue first"),
+    /// A backup mark does not follow the stored one, or its hold comes too late.
+    STALE_BACKUP_MARK(Code.UNAVAILABLE, "lattice: the state of the backup changed meanwhile"),
     /// A member with that id already exists.
     MEMBER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: member ID already exist"),
     /// No member with that id.

@@ -7,9 +7,11 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
-import java.nio.file.Path;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
 
 final class EntryBatchTest {
     @TempDir Path root;
@@ -28,7 +30,8 @@ final class EntryBatchTest {
                             store.newBuffer(),
                             StoreMetadata.load(store),
                             NoLeases.LINKS,
-                            SweepLimits.DEFAULT);
+                            SweepLimits.DEFAULT,
+                            0);
             batch.keepChanges();
             for (int i = 0; i < EntryBatch.CHANGES_MAX; i++) {
                 batch.noteDeletion(2, key);

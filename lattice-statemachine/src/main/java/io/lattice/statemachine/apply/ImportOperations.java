@@ -1,0 +1,203 @@
+package io.lattice.statemachine.apply;
+
+import io.lattice.proto.command.Command;
+import io.lattice.proto.command.ImportStep;
+import io.lattice.proto.history.Boundary;
+import io.lattice.proto.history.HistoryRecord;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.history.Users;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.lease.Lessor;
+import io.lattice.statemachine.mvcc.EntryBatch;
+import io.lattice.statemachine.transfer.HistoryOrder;
+import io.lattice.statemachine.transfer.UserRecords;
+import io.lattice.statemachine.txn.Outcome;
+import io.lattice.statemachine.txn.Refusal;
+
+import org.jspecify.annotations.Nullable;
+
+/// Applies the steps that copy a history into a keyspace, and keeps clients' commands away from the
+/// keyspace meanwhile. An empty keyspace arrives, takes records, and is opened. The outcome of each
+/// step is the keyspace's [Residence].
+///
+/// Repeating a step changes nothing, so an importer may retry when it has got no response. Only the
+/// apply thread uses this class.
+final class ImportOperations {
+
+    /// The limit on the length of a residence's source and position.
+    private static final int TEXT_CHARS_MAX = 512;
+
+    private final Lessor lessor;
+
+    ImportOperations(Lessor lessor) {
+        this.lessor = lessor;
+    }
+
+    /// Returns the reason to refuse a command for a keyspace that is being imported, or null.
+    static @Nullable Refusal refusal(Keyspace keyspace, Command command) {
+        if (!keyspace.isArriving()) {
+            return null;
+        }
+        return switch (command.getOperationCase()) {
+            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, AUTH, BACKUP_MARK ->
+                    Refusal.ARRIVING;
+            case LEASE_RENEW,
+                    ALARM,
+                    IMPORT_STEP,
+                    PUBLISH_MEMBER,
+                    CHANGE_MEMBERS,
+                    RAISE_LEVEL,
+                    LEASE_TICK,
+                    OPERATION_NOT_SET ->
+                    null;
+        };
+    }
+
+    Outcome apply(EntryBatch batch, int keyspace, ImportStep step) {
+        Refusal refusal =
+                switch (step.getStepCase()) {
+                    case ARRIVE -> arrive(batch, batch.keyspace(keyspace), step.getArrive());
+                    case APPEND -> append(batch, batch.keyspace(keyspace), step.getAppend());
+                    case OPEN -> open(batch, batch.keyspace(keyspace), step.getOpen());
+                    case STEP_NOT_SET -> Refusal.BAD_IMPORT;
+                };
+        Keyspace after = batch.keyspace(keyspace);
+        return refusal == null
+                ? new Outcome.Applied(after.residence(), after.revision())
+                : new Outcome.Refused(refusal);
+    }
+
+    private @Nullable Refusal arrive(EntryBatch batch, Keyspace before, ImportStep.Arrive arrive) {
+        String source = arrive.getSource();
+        if (source.isEmpty() || isLong(source) || isLong(arrive.getPosition())) {
+            return Refusal.BAD_IMPORT;
+        }
+        Residence known = before.residence();
+        if (before.isArriving()) {
+            return known.getSource().equals(source)
+                            && known.getPosition().equals(arrive.getPosition())
+                    ? null
+                    : Refusal.IMPORT_CONFLICT;
+        }
+        if (!before.isUnused()
+                || before.compactRevision() != Revision.NEVER_COMPACTED
+                || lessor.count(before.id()) > 0) {
+            return Refusal.NOT_EMPTY;
+        }
+        // The imported revisions do not continue a backup of the empty keyspace.
+        batch.setBackup(
+                before.id(),
+                BackupMark.newBuilder().setVersion(before.backup().getVersion() + 1).build());
+        batch.setResidence(
+                before.id(),
+                Residence.newBuilder()
+                        .setState(Residence.State.ARRIVING)
+                        .setSource(source)
+                        .setPosition(arrive.getPosition())
+                        .build());
+        return null;
+    }
+
+    private static boolean isLong(String text) {
+        return text.length() > TEXT_CHARS_MAX;
+    }
+
+    private @Nullable Refusal append(EntryBatch batch, Keyspace before, ImportStep.Append append) {
+        Residence known = before.residence();
+        if (!before.isArriving()) {
+            return Refusal.NOT_ARRIVING;
+        }
+        if (append.getImports() != known.getImports()) {
+            boolean repeated =
+                    append.getImports() == known.getImports() - 1
+                            && append.getImporter() == known.getImporter();
+            return repeated ? null : Refusal.IMPORT_CONFLICT;
+        }
+        HistoryOrder order =
+                new HistoryOrder(
+                        new Revision(known.getChangeRevision(), known.getChangeSub()),
+                        before.revision());
+        if (isLong(append.getPosition())
+                || !append.getRecordsList().stream().allMatch(order::accepts)) {
+            return Refusal.BAD_IMPORT;
+        }
+        Residence.Builder after =
+                known.toBuilder()
+                        .setImports(known.getImports() + 1)
+                        .setImporter(append.getImporter());
+        for (HistoryRecord record : append.getRecordsList()) {
+            store(batch, before.id(), record, after);
+            after.setWhole(record.hasBoundary());
+        }
+        if (!append.getPosition().isEmpty()) {
+            after.setPosition(append.getPosition());
+        }
+        batch.setResidence(before.id(), after.build());
+        return null;
+    }
+
+    private void store(
+            EntryBatch batch, int keyspace, HistoryRecord record, Residence.Builder residence) {
+        switch (record.getKindCase()) {
+            case CHANGE -> {
+                KeyChange change = record.getChange();
+                if (change.getLeaseTtl() > 0) {
+                    lessor.importLease(batch, keyspace, change.getLease(), change.getLeaseTtl());
+                }
+                batch.importChange(keyspace, change);
+                residence.setChangeRevision(change.getRevision()).setChangeSub(change.getSub());
+            }
+            case TIME -> batch.importTime(keyspace, record.getTime());
+            case LEASE ->
+                    lessor.importLease(
+                            batch, keyspace, record.getLease().getId(), record.getLease().getTtl());
+            case USERS -> {
+                Users users = record.getUsers();
+                batch.setAuth(
+                        keyspace, UserRecords.state(users.toBuilder().clearEnabled().build()));
+                residence.setAuthEnabled(users.getEnabled());
+            }
+            case BOUNDARY -> {
+                Boundary boundary = record.getBoundary();
+                batch.raiseRevision(keyspace, boundary.getRevision());
+                if (boundary.getCompactRevision() > batch.keyspace(keyspace).compactRevision()) {
+                    batch.compact(keyspace, boundary.getCompactRevision());
+                }
+                // No later change may belong to the boundary's revision.
+                residence
+                        .setChangeRevision(boundary.getRevision())
+                        .setChangeSub(Integer.MAX_VALUE)
+                        .setCopied(true);
+            }
+            case KIND_NOT_SET -> throw new IllegalStateException("an empty record was accepted");
+        }
+    }
+
+    private @Nullable Refusal open(EntryBatch batch, Keyspace before, ImportStep.Open open) {
+        Residence known = before.residence();
+        if (!before.isArriving()) {
+            return known.getSource().isEmpty() ? Refusal.NOT_ARRIVING : null;
+        }
+        if (!known.getWhole()) {
+            return Refusal.IMPORT_INCOMPLETE;
+        }
+        long bump = open.getBump();
+        if (bump < 0 || before.revision() > Revision.RESTORED_MAX - bump) {
+            return Refusal.BAD_IMPORT;
+        }
+        int keyspace = before.id();
+        if (bump > 0) {
+            batch.raiseRevision(keyspace, before.revision() + bump);
+            batch.compact(keyspace, before.revision() + bump);
+        }
+        if (known.getAuthEnabled()) {
+            batch.setAuth(keyspace, before.auth().enable());
+        }
+        lessor.startImported(batch, keyspace);
+        batch.setResidence(keyspace, known.toBuilder().setState(Residence.State.SERVING).build());
+        return null;
+    }
+}

@@ -1,0 +1,121 @@
+package io.lattice.statemachine.transfer;
+
+import io.lattice.proto.history.Boundary;
+import io.lattice.proto.history.HistoryRecord;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.history.LeaseTtl;
+import io.lattice.proto.history.TimeMark;
+import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.lease.LeaseReader;
+import io.lattice.statemachine.lease.LeaseRecord;
+import io.lattice.statemachine.mvcc.PortableChanges;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.mvcc.TimeMarks;
+import io.lattice.statemachine.storage.Cursor;
+import io.lattice.statemachine.storage.Family;
+import io.lattice.statemachine.storage.KeyCodec;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/// Passes the history of one keyspace in a view to a sink, with memory that does not depend on the
+/// amount. The caller keeps the view open.
+public final class HistoryExport {
+
+    private final ReadView view;
+    private final int keyspace;
+    private final HistorySink sink;
+    private final LeaseReader leases;
+    private @Nullable TimeMark nextMark;
+
+    /// Creates an export that passes nothing yet.
+    public HistoryExport(ReadView view, int keyspace, HistorySink sink) {
+        this.view = view;
+        this.keyspace = keyspace;
+        this.sink = sink;
+        this.leases = new LeaseReader(view, keyspace);
+    }
+
+    /// Passes everything that an empty keyspace needs to become this one, except for the changes
+    /// before revision `from`.
+    public void all(long from) throws IOException {
+        changes(from);
+        leases();
+        end(view.auth(keyspace) != AuthState.EMPTY);
+    }
+
+    /// Passes the stored changes from a revision on, with their time marks. They are complete only
+    /// above the revision up to which the store has removed compacted history.
+    public void changes(long from) throws IOException {
+        try (TimeMarks marks = new TimeMarks(view.stored(), keyspace)) {
+            nextMark = marks.from(from);
+            view.passChanges(
+                    keyspace,
+                    from,
+                    view.revision(keyspace),
+                    (at, key, record) -> {
+                        try {
+                            marksUpTo(marks, at.main());
+                            change(at, key, record);
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                        return true;
+                    });
+            marksUpTo(marks, view.revision(keyspace));
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private void marksUpTo(TimeMarks marks, long revision) throws IOException {
+        while (nextMark != null && nextMark.getRevision() <= revision) {
+            TimeMark mark = nextMark;
+            sink.accept(HistoryRecord.newBuilder().setTime(mark).build());
+            nextMark = marks.from(mark.getRevision() + 1);
+        }
+    }
+
+    private void change(Revision at, byte[] key, byte[] record) throws IOException {
+        KeyChange.Builder change = PortableChanges.of(at, key, record);
+        LeaseReader.Status lease = change.getLease() == 0 ? null : leases.find(change.getLease());
+        if (lease != null) {
+            change.setLeaseTtl(lease.grantedSeconds());
+        }
+        sink.accept(HistoryRecord.newBuilder().setChange(change).build());
+    }
+
+    private void leases() throws IOException {
+        byte[] lower = KeyCodec.keyspaceStart(keyspace);
+        byte[] upper = KeyCodec.keyspaceEnd(keyspace);
+        try (Cursor stored = view.stored().passingCursor(Family.LEASES, lower, upper)) {
+            for (; stored.valid(); stored.next()) {
+                LeaseTtl.Builder lease =
+                        LeaseTtl.newBuilder()
+                                .setId(KeyCodec.leaseOf(stored.key()))
+                                .setTtl(LeaseRecord.decode(stored.value()).ttlSeconds());
+                sink.accept(HistoryRecord.newBuilder().setLease(lease).build());
+            }
+        }
+    }
+
+    /// Passes the boundary at the view's revision.
+    ///
+    /// @param withUsers whether the users and roles precede it
+    public void end(boolean withUsers) throws IOException {
+        if (withUsers) {
+            sink.accept(
+                    HistoryRecord.newBuilder()
+                            .setUsers(UserRecords.record(view.auth(keyspace)))
+                            .build());
+        }
+        Boundary.Builder boundary =
+                Boundary.newBuilder()
+                        .setRevision(view.revision(keyspace))
+                        .setCompactRevision(view.compactRevision(keyspace));
+        sink.accept(HistoryRecord.newBuilder().setBoundary(boundary).build());
+    }
+}
