@@ -1,19 +1,22 @@
 package io.lattice.server.cli;
 
-import io.lattice.server.migrate.ClusterAddress;
+import io.lattice.server.client.ClusterAddress;
 import io.lattice.server.migrate.Migration;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /// Implements `lattice migrate --from URL,… --to URL,…`, which copies the keys and leases of a live
 /// cluster into another cluster and keeps them synchronized. It runs until it is stopped or fails.
@@ -111,7 +114,7 @@ final class MigrateCommand implements Callable<Integer> {
         }
         List<URI> urls =
                 endpoints.stream().map(endpoint -> CpConnection.url(spec, name, endpoint)).toList();
-        return new ClusterAddress(name, urls, ca, certificate, key, login(name, user));
+        return new ClusterAddress(name, urls, ca, certificate, key, login(name, user), null);
     }
 
     private ClusterAddress.@Nullable Login login(String name, @Nullable String user) {

@@ -1,4 +1,4 @@
-package io.lattice.server.migrate;
+package io.lattice.server.client;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
@@ -6,30 +6,40 @@ import io.lattice.cp.client.Channels;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
-import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
-/// The endpoints and client credentials for connecting to the source or target cluster of a
-/// migration.
+import javax.net.ssl.SSLException;
+
+/// The endpoints and client credentials for connecting to a cluster.
 ///
 /// @param name the cluster's name in messages
 /// @param endpoints `http` or `https` URLs with a port; at least one
 /// @param ca the CA file for verifying https endpoints; null for the system's trust store
 /// @param certificate the client certificate; it and `key` are both null if there is none
 /// @param login the user name and password; null if the client does not authenticate as a user
+/// @param tenant the tenant to name in each call; null to let the cluster choose
 public record ClusterAddress(
         String name,
         List<URI> endpoints,
         @Nullable Path ca,
         @Nullable Path certificate,
         @Nullable Path key,
-        @Nullable Login login) {
+        @Nullable Login login,
+        @Nullable String tenant) {
     /// The name and password of an etcd user.
     public record Login(String user, String password) {}
+
+    /// Returns the address of one of the endpoints.
+    public ClusterAddress only(URI endpoint) {
+        return new ClusterAddress(
+                endpoint.getAuthority(), List.of(endpoint), ca, certificate, key, login, tenant);
+    }
 
     List<ManagedChannel> connect() throws IOException {
         boolean secure = endpoints.stream().anyMatch(url -> "https".equals(url.getScheme()));

@@ -1,6 +1,7 @@
-package io.lattice.server.migrate;
+package io.lattice.server.client;
 
 import com.google.protobuf.ByteString;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
@@ -9,6 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
+import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -20,17 +22,19 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
-/// A blocking etcd client for migrations that fails over among a cluster's endpoints. It retries
+/// A blocking etcd client that fails over among a cluster's endpoints. It retries
 /// transient failures for a limited time, so requests must be idempotent. Thread-safe.
-final class EtcdClient implements AutoCloseable {
+public final class EtcdClient implements AutoCloseable {
     /// The smallest possible key. As a range end it means that the range has no upper bound.
-    static final ByteString EDGE = ByteString.copyFrom(new byte[] {0});
+    public static final ByteString EDGE = ByteString.copyFrom(new byte[] {0});
 
     private static final Metadata.Key<String> TOKEN =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -38,6 +42,9 @@ final class EtcdClient implements AutoCloseable {
     /// The header that makes a member without a leader fail a stream instead of leaving it silent.
     private static final Metadata.Key<String> WITH_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Metadata.Key<String> TENANT =
+            Metadata.Key.of("lattice-tenant", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final long CALL_SECONDS = 20;
     private static final long PAUSE_MS = 200;
@@ -57,19 +64,20 @@ final class EtcdClient implements AutoCloseable {
     /// Creates a client for the given cluster.
     ///
     /// @throws IOException if the certificates cannot be used
-    EtcdClient(ClusterAddress address) throws IOException {
+    public EtcdClient(ClusterAddress address) throws IOException {
         this.address = address;
         this.channels = address.connect();
     }
 
-    <T> T kv(Function<KVGrpc.KVBlockingStub, T> request) throws IOException, InterruptedException {
+    public <T> T kv(Function<KVGrpc.KVBlockingStub, T> request)
+            throws IOException, InterruptedException {
         return call(channel ->
                 request.apply(
                         KVGrpc.newBlockingStub(channel)
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
     }
 
-    <T> T lease(Function<LeaseGrpc.LeaseBlockingStub, T> request)
+    public <T> T lease(Function<LeaseGrpc.LeaseBlockingStub, T> request)
             throws IOException, InterruptedException {
         return call(channel ->
                 request.apply(
@@ -77,27 +85,37 @@ final class EtcdClient implements AutoCloseable {
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
     }
 
+    /// Calls Lattice's own `Admin` service.
+    public <T> T admin(Function<AdminGrpc.AdminBlockingStub, T> request)
+            throws IOException, InterruptedException {
+        return call(channel ->
+                request.apply(
+                        AdminGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    }
+
     /// Opens a watch stream. If it breaks, call [#leave()] to open the next one on another
     /// endpoint.
-    BlockingClientCall<WatchRequest, WatchResponse> watch()
+    public BlockingClientCall<WatchRequest, WatchResponse> watch()
             throws IOException, InterruptedException {
         return call(channel -> WatchGrpc.newBlockingV2Stub(channel).watch());
     }
 
     /// Opens a lease keep-alive stream. Failover works as for [#watch()].
-    BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> keepAlive()
+    public BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> keepAlive()
             throws IOException, InterruptedException {
         return call(channel -> LeaseGrpc.newBlockingV2Stub(channel).leaseKeepAlive());
     }
 
     /// Returns the cluster's current revision.
-    long revision() throws IOException, InterruptedException {
+    public long revision() throws IOException, InterruptedException {
         return range(RangeRequest.newBuilder().setKey(EDGE).setCountOnly(true))
                 .getHeader()
                 .getRevision();
     }
 
-    RangeResponse range(RangeRequest.Builder request) throws IOException, InterruptedException {
+    public RangeResponse range(RangeRequest.Builder request)
+            throws IOException, InterruptedException {
         return kv(kv -> kv.range(request.build()));
     }
 
@@ -121,7 +139,7 @@ final class EtcdClient implements AutoCloseable {
     }
 
     /// Switches to the next endpoint.
-    void leave() {
+    public void leave() {
         leave(current);
     }
 
@@ -134,12 +152,16 @@ final class EtcdClient implements AutoCloseable {
 
     private Channel authorized(ManagedChannel channel) {
         Metadata headers = new Metadata();
-        headers.put(WITH_LEADER, "true");
+        String tenant = address.tenant();
+        if (tenant != null) {
+            headers.put(TENANT, tenant);
+        }
         ClusterAddress.Login login = address.login();
         String held = token;
         if (login != null && held == null) {
             held =
                     AuthGrpc.newBlockingStub(channel)
+                            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
                             .authenticate(
                                     AuthenticateRequest.newBuilder()
@@ -152,15 +174,17 @@ final class EtcdClient implements AutoCloseable {
         if (held != null) {
             headers.put(TOKEN, held);
         }
+        headers.put(WITH_LEADER, "true");
         return ClientInterceptors.intercept(
                 channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    static boolean mayPass(Status status) {
+    public static boolean mayPass(Status status) {
         String text = String.valueOf(status.getDescription());
         return switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> true;
             case RESOURCE_EXHAUSTED -> text.contains("too many requests");
+            case FAILED_PRECONDITION -> text.contains("not supported for learner");
             // Tokens expire, and the retry authenticates again.
             case UNAUTHENTICATED -> text.contains("invalid auth token");
             case INVALID_ARGUMENT -> text.contains("revision of auth store is old");
@@ -168,7 +192,7 @@ final class EtcdClient implements AutoCloseable {
         };
     }
 
-    EtcdException failure(Status status, @Nullable Throwable cause) {
+    public EtcdException failure(Status status, @Nullable Throwable cause) {
         Throwable below = status.getCause();
         return new EtcdException(
                 address.name()

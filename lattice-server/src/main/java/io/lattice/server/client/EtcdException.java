@@ -1,12 +1,15 @@
-package io.lattice.server.migrate;
+package io.lattice.server.client;
 
 import io.grpc.Status;
-import java.io.IOException;
+import io.lattice.statemachine.txn.Refusal;
+
 import org.jspecify.annotations.Nullable;
 
-/// Thrown during a migration when a cluster rejects a request, or when none of its endpoints
+import java.io.IOException;
+
+/// Thrown when a cluster rejects a request, or when none of its endpoints
 /// responds before the retry timeout.
-final class EtcdException extends IOException {
+public final class EtcdException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final transient Status status;
@@ -17,20 +20,30 @@ final class EtcdException extends IOException {
     }
 
     /// Returns whether the requested revision has been compacted.
-    boolean isCompacted() {
+    public boolean isCompacted() {
         return status.getCode() == Status.Code.OUT_OF_RANGE
                 && String.valueOf(status.getDescription()).contains("has been compacted");
     }
 
     /// Returns whether a request or its response exceeded a size limit.
-    boolean isTooLarge() {
+    public boolean isTooLarge() {
         String text = String.valueOf(status.getDescription());
         return text.contains("request is too large")
                 || text.contains("larger than max")
                 || text.contains("exceeds maximum size");
     }
 
-    boolean hasCode(Status.Code code) {
+    public boolean hasCode(Status.Code code) {
         return status.getCode() == code;
+    }
+
+    /// Returns whether the cluster refused the request for a given reason.
+    public boolean is(Refusal refusal) {
+        return refusal.text().equals(status.getDescription());
+    }
+
+    /// Returns whether the same request may succeed later.
+    public boolean isTransient() {
+        return EtcdClient.mayPass(status);
     }
 }

@@ -25,6 +25,9 @@ import io.lattice.server.config.LatticeConfig.Telemetry;
 import io.lattice.server.config.LatticeConfig.Tenants;
 import io.lattice.server.config.LatticeConfig.TokenKind;
 import io.lattice.server.config.LatticeConfig.Tuning;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -34,7 +37,6 @@ import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Builds a [LatticeConfig] from the raw settings of all sources. It fills in defaults, derives
 /// values from other keys, and collects the problems with single keys, with combinations of keys,
@@ -251,7 +253,8 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.DURABILITY_FSYNC_POLICY));
         Path data = directory(ConfigKeys.PATHS_DATA_DIR);
         Path wal = directory(ConfigKeys.PATHS_WAL_DIR);
-        return new Storage(durability, new Paths(data, wal));
+        Paths paths = new Paths(data, wal);
+        return new Storage(durability, paths, BackupKeys.read(settings, paths));
     }
 
     private Path directory(ConfigKey<Path> key) {

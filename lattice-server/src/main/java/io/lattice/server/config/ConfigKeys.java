@@ -16,6 +16,7 @@ import io.lattice.server.config.LatticeConfig.FsyncPolicy;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Peer;
 import io.lattice.server.config.LatticeConfig.TokenKind;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -427,7 +428,8 @@ final class ConfigKeys {
     static final ConfigKey<List<String>> ADMIN_IDENTITIES =
             ConfigKey.optional("admin.identities", ValueType.someOf(IDENTITY));
 
-    /// All keys: those above in the order of the reference file, then those of each [Limit].
+    /// All keys: those above in the order of the reference file, then [BackupKeys], then those of each
+    /// [Limit].
     static final List<ConfigKey<?>> ALL =
             withLimits(
                     CONTROL_PLANE_MODE,
@@ -547,6 +549,7 @@ final class ConfigKeys {
 
     private static List<ConfigKey<?>> withLimits(ConfigKey<?>... keys) {
         List<ConfigKey<?>> all = new ArrayList<>(List.of(keys));
+        all.addAll(BackupKeys.all());
         all.addAll(LimitKeys.in(Capacity.TENANTS_SECTION));
         all.addAll(LimitKeys.in(Capacity.NODE_SECTION));
         return List.copyOf(all);

@@ -4,6 +4,9 @@ import io.lattice.gateway.admission.Capacity;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.gateway.wire.HostPort;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,15 +15,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The complete configuration of one node, with every default filled in. It is immutable, and
 /// always satisfies the range of each key ([ConfigKeys]) and the rules between keys
 /// ([ConfigRules]).
 ///
 /// Each section of `config/lattice.toml` has its own record. Related sections are grouped:
-/// [Storage] holds `durability` and `paths`, and [Tuning] holds `raft`, `batching`, `limits`,
-/// `admin` and `auth`. This record also has a direct accessor for each grouped section.
+/// [Storage] holds `durability`, `paths`, `backup` and `encryption`, and [Tuning] holds `raft`,
+/// `batching`, `limits`, `admin` and `auth`. This record also has a direct accessor for each grouped
+/// section.
 ///
 /// The constructor throws an [IllegalArgumentException] that names all violated rules.
 public record LatticeConfig(
@@ -95,6 +98,11 @@ public record LatticeConfig(
     /// Returns the `paths` section.
     public Paths paths() {
         return storage.paths();
+    }
+
+    /// Returns the `backup` and `encryption` sections.
+    public BackupConfig backup() {
+        return storage.backup();
     }
 
     /// Returns the `raft` section.
@@ -295,11 +303,12 @@ public record LatticeConfig(
         }
     }
 
-    /// Groups the configuration sections `durability` and `paths`.
-    public record Storage(Durability durability, Paths paths) {
+    /// Groups the configuration sections `durability`, `paths`, `backup` and `encryption`.
+    public record Storage(Durability durability, Paths paths, BackupConfig backup) {
         public Storage {
             Objects.requireNonNull(durability, "durability");
             Objects.requireNonNull(paths, "paths");
+            Objects.requireNonNull(backup, "backup");
         }
     }
 

@@ -1,6 +1,11 @@
 package io.lattice.server.config;
 
 import io.lattice.server.config.ConfigException.Problem;
+
+import org.jspecify.annotations.Nullable;
+import org.tomlj.TomlArray;
+import org.tomlj.TomlTable;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,9 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.tomlj.TomlArray;
-import org.tomlj.TomlTable;
 
 /// Collects the raw value of each configuration key from the file, the environment and the command
 /// line, together with the problems found. A later source overrides an earlier one. Confined to the
@@ -101,7 +103,12 @@ final class Settings {
     /// Returns a path value, resolved against the base directory of the source that sets it.
     @Nullable Path getPath(ConfigKey<Path> key) {
         Path path = get(key);
-        return path == null ? null : place(key).base().resolve(path).normalize();
+        return path == null ? null : base(key).resolve(path).normalize();
+    }
+
+    /// Returns the directory from which a relative path in a key's value starts.
+    Path base(ConfigKey<?> key) {
+        return place(key).base();
     }
 
     /// Reports what is wrong with a key and marks the key as broken.

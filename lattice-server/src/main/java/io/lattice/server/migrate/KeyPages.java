@@ -1,13 +1,18 @@
 package io.lattice.server.migrate;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import org.jspecify.annotations.Nullable;
 
 /// Iterates over all keys of a cluster in key order, fetching one page per range request. A
 /// migration uses it to compare two clusters without holding all keys in memory. All pages are read

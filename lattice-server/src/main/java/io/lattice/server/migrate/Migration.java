@@ -1,13 +1,20 @@
 package io.lattice.server.migrate;
 
 import com.google.protobuf.ByteString;
+
 import io.grpc.Status;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.mvccpb.Event;
 import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.server.client.ClusterAddress;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
 import io.lattice.server.migrate.KeyWriter.Change;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -16,7 +23,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Copies the keys and leases of a live source cluster into a target cluster, and then keeps the
 /// target synchronized, unless a single pass was requested. Revisions, key history, users and roles

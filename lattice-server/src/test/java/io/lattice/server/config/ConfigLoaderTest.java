@@ -6,14 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Peer;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigLoaderTest extends ConfigFixture {
     private static final String THREE_PEERS =
@@ -414,7 +416,8 @@ class ConfigLoaderTest extends ConfigFixture {
                                                 valid.durability().mode(),
                                                 7,
                                                 valid.durability().fsyncPolicy()),
-                                        valid.paths()),
+                                        valid.paths(),
+                                        valid.backup()),
                                 valid.tenants(),
                                 valid.telemetry(),
                                 valid.tuning()))

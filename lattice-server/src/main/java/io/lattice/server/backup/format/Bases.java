@@ -1,0 +1,161 @@
+package io.lattice.server.backup.format;
+
+import com.google.common.primitives.Bytes;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.lattice.proto.history.BaseHeader;
+import io.lattice.server.backup.objects.BadObjectException;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Upload;
+import io.lattice.statemachine.backup.KeyspaceSnapshot;
+import io.lattice.statemachine.backup.SnapshotFile;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.zip.CRC32;
+
+/// Writes and reads bases. A base is a gzipped snapshot in etcd's format, so `gunzip` and `etcdutl`
+/// can restore it. It begins with an empty gzip member whose extra field holds the [BaseHeader].
+public final class Bases {
+
+    /// The start of a gzip member with an extra field, no time, and an unknown system.
+    private static final byte[] MEMBER = {0x1f, (byte) 0x8b, 8, 4, 0, 0, 0, 0, 0, (byte) 0xff};
+
+    /// The id of the extra field.
+    private static final byte[] FIELD = {'L', 'B'};
+
+    /// An empty deflate stream, its CRC and its length.
+    private static final byte[] EMPTY = {3, 0, 0, 0, 0, 0, 0, 0, 0, 0};
+
+    private static final int FIELD_HEAD_BYTES = FIELD.length + Short.BYTES;
+    private static final int HASH_BYTES = 32;
+
+    private Bases() {}
+
+    /// Stores a base, and returns its compressed size.
+    ///
+    /// @param segment the segment that ends with the state of the snapshot
+    public static long write(
+            ObjectStore store,
+            TimelineId timeline,
+            ObjectName.Base name,
+            String group,
+            Link segment,
+            KeyspaceSnapshot snapshot)
+            throws IOException {
+        BaseHeader header =
+                BaseHeader.newBuilder()
+                        .setFormat(Gzip.FORMAT)
+                        .setPath(timeline.path(name))
+                        .setGroup(group)
+                        .setSegment(segment.name())
+                        .setSegmentHash(segment.hash())
+                        .build();
+        try (Upload upload = store.create(header.getPath())) {
+            upload.write(member(header.toByteArray()));
+            return Gzip.upload(upload, snapshot::writeFile);
+        }
+    }
+
+    /// Returns the empty gzip member that carries an encoded header and its CRC-32.
+    private static byte[] member(byte[] header) {
+        CRC32 crc = new CRC32();
+        crc.update(header);
+        int fieldBytes = header.length + Integer.BYTES;
+        return ByteBuffer.allocate(
+                        MEMBER.length + Short.BYTES + FIELD_HEAD_BYTES + fieldBytes + EMPTY.length)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .put(MEMBER)
+                .putShort((short) (FIELD_HEAD_BYTES + fieldBytes))
+                .put(FIELD)
+                .putShort((short) fieldBytes)
+                .put(header)
+                .putInt((int) crc.getValue())
+                .put(EMPTY)
+                .array();
+    }
+
+    /// Returns the header of a base, without verifying the rest.
+    public static BaseHeader header(ObjectStore store, TimelineId timeline, ObjectName.Base name)
+            throws IOException {
+        String path = timeline.path(name);
+        try (InputStream in = store.open(path)) {
+            return header(path, in);
+        }
+    }
+
+    private static BaseHeader header(String path, InputStream in) throws IOException {
+        int headBytes = MEMBER.length + Short.BYTES + FIELD_HEAD_BYTES;
+        byte[] head = whole(path, in, headBytes);
+        int fieldBytes =
+                ByteBuffer.wrap(head)
+                        .order(ByteOrder.LITTLE_ENDIAN)
+                        .getChar(headBytes - Short.BYTES);
+        if (!Arrays.equals(head, 0, MEMBER.length, MEMBER, 0, MEMBER.length)
+                || fieldBytes < Integer.BYTES) {
+            throw new BadObjectException(
+                    path, "is damaged or was swapped: it does not begin like a base");
+        }
+        byte[] rest = whole(path, in, fieldBytes + EMPTY.length);
+        byte[] encoded = Arrays.copyOf(rest, fieldBytes - Integer.BYTES);
+        if (!Arrays.equals(member(encoded), Bytes.concat(head, rest))) {
+            throw new BadObjectException(path, "is damaged: the CRC of its header does not match");
+        }
+        try {
+            BaseHeader header = BaseHeader.parseFrom(encoded);
+            Gzip.requireHeader(path, header.getFormat(), header.getPath());
+            return header;
+        } catch (InvalidProtocolBufferException e) {
+            throw new BadObjectException(path, "is damaged: " + e.getMessage(), e);
+        }
+    }
+
+    private static byte[] whole(String path, InputStream in, int length) throws IOException {
+        byte[] bytes = in.readNBytes(length);
+        if (bytes.length < length) {
+            throw new BadObjectException(path, "is cut short");
+        }
+        return bytes;
+    }
+
+    /// Copies the snapshot in a base to a stream, verifies it, and closes the object.
+    ///
+    /// @return the link by which the next segment names its predecessor
+    /// @throws BadObjectException if the base is damaged or is another one
+    public static Link read(
+            InputStream object, TimelineId timeline, ObjectName.Base name, OutputStream snapshot)
+            throws IOException {
+        String path = timeline.path(name);
+        try (object) {
+            BaseHeader header = header(path, object);
+            if (!Gzip.read(path, object, in -> copyVerified(in, snapshot))) {
+                throw new BadObjectException(path, "is damaged: its SHA-256 does not match");
+            }
+            return new Link(header.getSegment(), header.getSegmentHash());
+        }
+    }
+
+    /// Copies a stream, and returns whether it ends with the SHA-256 of what precedes that.
+    private static boolean copyVerified(InputStream in, OutputStream out) throws IOException {
+        MessageDigest sha256 = SnapshotFile.sha256();
+        byte[] buffer = new byte[HASH_BYTES + Gzip.BUFFER_BYTES];
+        if (in.readNBytes(buffer, 0, HASH_BYTES) < HASH_BYTES) {
+            return false;
+        }
+        // The buffer begins with the last bytes that were read, which may be the hash.
+        int read = in.readNBytes(buffer, HASH_BYTES, Gzip.BUFFER_BYTES);
+        while (read > 0) {
+            sha256.update(buffer, 0, read);
+            out.write(buffer, 0, read);
+            System.arraycopy(buffer, read, buffer, 0, HASH_BYTES);
+            read = in.readNBytes(buffer, HASH_BYTES, Gzip.BUFFER_BYTES);
+        }
+        out.write(buffer, 0, HASH_BYTES);
+        return Arrays.equals(sha256.digest(), Arrays.copyOf(buffer, HASH_BYTES));
+    }
+}

@@ -1,0 +1,202 @@
+package io.lattice.server.backup.objects;
+
+import io.lattice.statemachine.storage.FileTrees;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Instant;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/// Keeps objects as files below a folder. An upload is written under a temporary name, fsynced and
+/// renamed. Folders are created as needed, accessible only to their owner.
+final class FolderStore implements ObjectStore {
+
+    private static final String UNFINISHED = ".tmp";
+
+    private final Path root;
+
+    FolderStore(Path root) {
+        this.root = root;
+    }
+
+    @Override
+    public Upload create(String path) throws IOException {
+        Path file = root.resolve(path);
+        try {
+            FileTrees.createPrivateDirectory(root);
+            FileTrees.createPrivateDirectory(file.resolveSibling(""));
+            return new FileUpload(file);
+        } catch (IOException e) {
+            throw failure("write", file, e);
+        }
+    }
+
+    @Override
+    public InputStream open(String path) throws IOException {
+        try {
+            return Files.newInputStream(root.resolve(path));
+        } catch (NoSuchFileException e) {
+            throw new BadObjectException(path, "is missing", e);
+        } catch (IOException e) {
+            throw failure("read", root.resolve(path), e);
+        }
+    }
+
+    @Override
+    public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
+        visit(
+                folder,
+                name -> name.compareTo(after) > 0 && !name.endsWith(UNFINISHED),
+                (file, attributes) ->
+                        sink.accept(
+                                new Entry(
+                                        nameOf(file),
+                                        attributes.isDirectory(),
+                                        attributes.size())));
+    }
+
+    @Override
+    public void discardUploads(String folder, Instant before) throws IOException {
+        visit(
+                folder,
+                name -> name.endsWith(UNFINISHED),
+                (file, attributes) -> {
+                    if (attributes.lastModifiedTime().toInstant().isBefore(before)) {
+                        Files.deleteIfExists(file);
+                    }
+                });
+    }
+
+    private interface Visitor {
+        void visit(Path file, BasicFileAttributes attributes) throws IOException;
+    }
+
+    private void visit(String folder, Predicate<String> names, Visitor visitor) throws IOException {
+        Path directory = root.resolve(folder);
+        if (Files.notExists(directory)) {
+            return;
+        }
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(directory, file -> names.test(nameOf(file)))) {
+            for (Path file : files) {
+                BasicFileAttributes attributes = attributes(file);
+                if (attributes != null) {
+                    visitor.visit(file, attributes);
+                }
+            }
+        } catch (DirectoryIteratorException e) {
+            throw failure("list", directory, e.getCause());
+        } catch (IOException e) {
+            throw failure("list", directory, e);
+        }
+    }
+
+    /// Returns the attributes of a file, or null if it was deleted after it was listed.
+    private static @Nullable BasicFileAttributes attributes(Path file) throws IOException {
+        try {
+            return Files.readAttributes(file, BasicFileAttributes.class);
+        } catch (NoSuchFileException deleted) {
+            return null;
+        }
+    }
+
+    private static String nameOf(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    @Override
+    public void delete(String path) throws IOException {
+        try {
+            Files.deleteIfExists(root.resolve(path));
+        } catch (IOException e) {
+            throw failure("delete", root.resolve(path), e);
+        }
+    }
+
+    /// Returns an exception that names the cause. Several of Java's name only the file.
+    private static IOException failure(String verb, Path file, IOException cause) {
+        String reason =
+                switch (cause) {
+                    case AccessDeniedException _ -> "Permission denied";
+                    case NoSuchFileException _ -> "No such file or directory";
+                    case NotDirectoryException _, FileAlreadyExistsException _ -> "Not a directory";
+                    case FileSystemException e when e.getReason() != null -> e.getReason();
+                    default -> cause.getMessage() != null ? cause.getMessage() : cause.toString();
+                };
+        return new IOException("cannot %s %s: %s".formatted(verb, file, reason), cause);
+    }
+
+    @Override
+    public void close() {
+        // Nothing stays open between calls.
+    }
+
+    private static final class FileUpload extends Upload {
+
+        /// Syncing after this many bytes keeps a large object from delaying the Raft log's fsyncs
+        /// on the same disk.
+        private static final long UNSYNCED_BYTES_MAX = 16 << 20;
+
+        private final Path file;
+        private final Path unfinished;
+        private final FileChannel channel;
+        private long unsyncedBytes;
+
+        FileUpload(Path file) throws IOException {
+            this.file = file;
+            this.unfinished = file.resolveSibling(nameOf(file) + UNFINISHED);
+            this.channel =
+                    FileChannel.open(
+                            unfinished, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            try {
+                ByteBuffer rest = ByteBuffer.wrap(bytes, offset, length);
+                while (rest.hasRemaining()) {
+                    unsyncedBytes += channel.write(rest);
+                }
+                if (unsyncedBytes >= UNSYNCED_BYTES_MAX) {
+                    channel.force(false);
+                    unsyncedBytes = 0;
+                }
+            } catch (IOException e) {
+                throw failure("write", file, e);
+            }
+        }
+
+        @Override
+        public void commit() throws IOException {
+            try {
+                channel.force(true);
+                channel.close();
+                FileTrees.moveOver(unfinished, file);
+            } catch (IOException e) {
+                throw failure("write", file, e);
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            channel.close();
+            Files.deleteIfExists(unfinished);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.lattice.server.backup.objects;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.function.Consumer;
+
+/// A place for objects that are written once and never changed. A path is relative to the root of
+/// the store, and its parts are separated by `/`. Nothing relies on locks or conditional writes.
+///
+/// The message of every [IOException] names the place and the cause, and contains no secret.
+public interface ObjectStore extends Closeable {
+
+    /// An object or a folder in a listing.
+    ///
+    /// @param name the last part of the path
+    /// @param bytes the stored size of an object
+    record Entry(String name, boolean folder, long bytes) {}
+
+    /// Begins to write an object.
+    Upload create(String path) throws IOException;
+
+    /// Opens an object.
+    ///
+    /// @throws BadObjectException if the object is missing. Reading the stream throws it too, if the
+    ///     store can tell that the content is wrong
+    InputStream open(String path) throws IOException;
+
+    /// Passes the entries that are directly in a folder to a sink, in any order. A folder without
+    /// objects has no entries.
+    ///
+    /// @param folder the path of the folder, or empty for the root
+    /// @param after only names that sort after this one are listed
+    void list(String folder, String after, Consumer<Entry> sink) throws IOException;
+
+    /// Deletes an object, if it exists.
+    void delete(String path) throws IOException;
+
+    /// Removes what interrupted uploads into a folder have left, if they began before a given time.
+    void discardUploads(String folder, Instant before) throws IOException;
+
+    /// Returns the id of the key that encrypts the next object, or an empty string if there is none.
+    default String keyId() throws IOException {
+        return "";
+    }
+}

@@ -1,0 +1,24 @@
+package io.lattice.server.config;
+
+import io.lattice.server.backup.keyring.KeyringSource;
+import io.lattice.server.backup.objects.Location;
+import io.lattice.server.backup.objects.S3Options;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+
+/// The configuration sections `backup` and `encryption`.
+///
+/// @param to where backups are written; null if continuous backup is off
+/// @param interval the shortest time between two segments of a tenant
+/// @param retention how far back every revision stays restorable
+/// @param holdMax how long compacted history is kept for a backup that makes no progress
+/// @param keyring where the keys come from; null if backups are not encrypted
+public record BackupConfig(
+        @Nullable Location to,
+        S3Options s3,
+        Duration interval,
+        Duration retention,
+        Duration holdMax,
+        @Nullable KeyringSource keyring) {}

@@ -1,0 +1,171 @@
+package io.lattice.server.config;
+
+import io.lattice.server.backup.keyring.KeyringSource;
+import io.lattice.server.backup.objects.Location;
+import io.lattice.server.backup.objects.S3Options;
+import io.lattice.server.time.Durations;
+
+import org.jspecify.annotations.Nullable;
+
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/// Defines the keys of the sections `backup` and `encryption`, and reads their values.
+final class BackupKeys {
+
+    private static final ConfigKey<Location> TO =
+            ConfigKey.optional(
+                    "backup.to",
+                    ValueType.string(Location.ALLOWED, Location::parse, Objects::nonNull));
+
+    private static final ConfigKey<Duration> INTERVAL =
+            ConfigKey.withDefault(
+                    "backup.interval", duration(Duration.ofDays(1)), Duration.ofSeconds(10));
+
+    private static final ConfigKey<Duration> RETENTION =
+            ConfigKey.withDefault(
+                    "backup.retention", duration(Duration.ofDays(3_650)), Duration.ofDays(7));
+
+    private static final ConfigKey<Duration> HOLD_MAX =
+            ConfigKey.withDefault(
+                    "backup.hold_max", duration(Duration.ofDays(30)), Duration.ofHours(1));
+
+    private static final ConfigKey<URI> S3_ENDPOINT =
+            ConfigKey.optional(
+                    "backup.s3_endpoint",
+                    ValueType.string(
+                            S3Options.ENDPOINT_ALLOWED,
+                            S3Options::parseEndpoint,
+                            Objects::nonNull));
+
+    private static final ConfigKey<String> S3_REGION =
+            ConfigKey.optional(
+                    "backup.s3_region",
+                    ValueType.text(
+                            Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,62}"),
+                            "a region such as \"eu-west-1\""));
+
+    private static final ConfigKey<Boolean> S3_PATH_STYLE =
+            ConfigKey.optional("backup.s3_path_style", ValueType.bool());
+
+    private static final ConfigKey<Path> S3_CA =
+            ConfigKey.optional("backup.s3_ca_path", ValueType.path());
+
+    private static final ConfigKey<Path> S3_CREDENTIALS =
+            ConfigKey.optional("backup.s3_credentials_path", ValueType.path());
+
+    private static final ConfigKey<Boolean> S3_INSTANCE_CREDENTIALS =
+            ConfigKey.withDefault("backup.s3_instance_credentials", ValueType.bool(), false);
+
+    private static final ConfigKey<Path> KEYRING =
+            ConfigKey.optional("encryption.keyring_path", ValueType.path());
+
+    private static final ConfigKey<List<String>> KEYRING_COMMAND =
+            ConfigKey.optional(
+                    "encryption.keyring_command",
+                    ValueType.someOf(
+                            ValueType.text(Pattern.compile("\\P{Cc}+"), "that are not empty")));
+
+    private BackupKeys() {}
+
+    /// Returns all keys in the order of the reference file.
+    static List<ConfigKey<?>> all() {
+        return List.of(
+                TO,
+                INTERVAL,
+                RETENTION,
+                HOLD_MAX,
+                S3_ENDPOINT,
+                S3_REGION,
+                S3_PATH_STYLE,
+                S3_CA,
+                S3_CREDENTIALS,
+                S3_INSTANCE_CREDENTIALS,
+                KEYRING,
+                KEYRING_COMMAND);
+    }
+
+    private static ValueType<Duration> duration(Duration max) {
+        Predicate<Duration> inRange = value -> value.isPositive() && value.compareTo(max) <= 0;
+        return ValueType.string(
+                "a time such as \"90s\" or \"1h30m\", from 1s to " + Durations.format(max),
+                text -> {
+                    Duration value = Durations.parse(text);
+                    return value != null && inRange.test(value) ? value : null;
+                },
+                inRange);
+    }
+
+    /// Returns the configured values, and reports those that contradict other keys.
+    static BackupConfig read(Settings settings, LatticeConfig.Paths paths) {
+        Location given = settings.get(TO);
+        Location to = given == null ? null : given.from(settings.base(TO));
+        if (to instanceof Location.Folder(var folder)) {
+            requireOutside(settings, TO, folder, paths);
+        }
+        Duration interval = settings.getOrDefault(INTERVAL);
+        Duration holdMax = settings.getOrDefault(HOLD_MAX);
+        if (holdMax.compareTo(interval) <= 0
+                && !settings.isBroken(INTERVAL)
+                && !settings.isBroken(HOLD_MAX)) {
+            settings.report(
+                    HOLD_MAX,
+                    Durations.format(holdMax),
+                    "more than backup.interval, which is " + Durations.format(interval));
+        }
+        S3Options s3 =
+                new S3Options(
+                        settings.get(S3_ENDPOINT),
+                        settings.get(S3_REGION),
+                        settings.get(S3_PATH_STYLE),
+                        readable(settings, S3_CA),
+                        readable(settings, S3_CREDENTIALS),
+                        settings.getOrDefault(S3_INSTANCE_CREDENTIALS));
+        return new BackupConfig(
+                to,
+                s3,
+                interval,
+                settings.getOrDefault(RETENTION),
+                holdMax,
+                keyring(settings, paths));
+    }
+
+    private static @Nullable KeyringSource keyring(Settings settings, LatticeConfig.Paths paths) {
+        Path file = readable(settings, KEYRING);
+        List<String> command = settings.get(KEYRING_COMMAND);
+        if (file == null) {
+            return command == null ? null : new KeyringSource.Program(command);
+        }
+        if (command != null) {
+            settings.report(
+                    KEYRING_COMMAND, "a command", "nothing if encryption.keyring_path is set");
+        }
+        requireOutside(settings, KEYRING, file, paths);
+        return new KeyringSource.File(file);
+    }
+
+    private static @Nullable Path readable(Settings settings, ConfigKey<Path> key) {
+        Path file = settings.getPath(key);
+        if (file != null && (!Files.isRegularFile(file) || !Files.isReadable(file))) {
+            settings.report(key, ValueType.quote(file.toString()), "a file that can be read");
+        }
+        return file;
+    }
+
+    /// Reports a path that would be lost together with the node's data.
+    private static void requireOutside(
+            Settings settings, ConfigKey<?> key, Path path, LatticeConfig.Paths paths) {
+        if (path.startsWith(paths.dataDir()) || path.startsWith(paths.walDir())) {
+            settings.report(
+                    key,
+                    ValueType.quote(path.toString()),
+                    "a path outside paths.data_dir and paths.wal_dir");
+        }
+    }
+}
