@@ -11,6 +11,7 @@ import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.ClusterAddress;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
+import io.lattice.server.client.KeyPages;
 import io.lattice.server.migrate.KeyWriter.Change;
 
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,10 @@
-package io.lattice.server.migrate;
+package io.lattice.server.client;
 
 import com.google.protobuf.ByteString;
 
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.mvccpb.KeyValue;
-import io.lattice.server.client.EtcdClient;
-import io.lattice.server.client.EtcdException;
 
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +12,9 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Iterates over all keys of a cluster in key order, fetching one page per range request. A
-/// migration uses it to compare two clusters without holding all keys in memory. All pages are read
-/// at the given revision. With revision 0, each page is read at the latest revision instead.
-/// Confined to one thread.
-final class KeyPages {
+/// Iterates over a range of a cluster's keys in key order. It fetches one page per request, so that
+/// the keys need not fit into memory. Confined to one thread.
+public final class KeyPages {
     private static final int PAGE_BYTES = 4 << 20;
 
     /// A larger page of several keys is not received. Reading continues with a single key instead.
@@ -30,20 +26,28 @@ final class KeyPages {
     private final EtcdClient cluster;
     private final Queue<KeyValue> page = new ArrayDeque<>();
     private final long revision;
-    private ByteString from = EtcdClient.EDGE;
+    private final ByteString end;
+    private ByteString from;
     private long keys = PAGE_KEYS_FIRST;
     private boolean more = true;
 
-    /// Creates an iterator that starts at the first key.
+    /// Creates an iterator over all keys.
     ///
     /// @param revision the revision to read at; 0 reads each page at the current revision
-    KeyPages(EtcdClient cluster, long revision) {
+    public KeyPages(EtcdClient cluster, long revision) {
+        this(cluster, revision, EtcdClient.EDGE, EtcdClient.EDGE);
+    }
+
+    /// Creates an iterator over the keys from `from` (inclusive) to `end` (exclusive).
+    public KeyPages(EtcdClient cluster, long revision, ByteString from, ByteString end) {
         this.cluster = cluster;
         this.revision = revision;
+        this.from = from;
+        this.end = end;
     }
 
     /// Returns the next key, or null after the last one.
-    @Nullable KeyValue next() throws IOException, InterruptedException {
+    public @Nullable KeyValue next() throws IOException, InterruptedException {
         while (page.isEmpty() && more) {
             readPage();
         }
@@ -54,7 +58,7 @@ final class KeyPages {
         RangeRequest request =
                 RangeRequest.newBuilder()
                         .setKey(from)
-                        .setRangeEnd(EtcdClient.EDGE)
+                        .setRangeEnd(end)
                         .setRevision(revision)
                         .setLimit(keys)
                         .build();
