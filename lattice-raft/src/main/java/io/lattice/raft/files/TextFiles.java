@@ -40,7 +40,11 @@ public final class TextFiles {
     /// @param unmarked the encoding to use if the file has no byte-order mark
     /// @throws CharacterCodingException if the file is not valid in the chosen encoding
     public static String read(Path file, Charset unmarked) throws IOException {
-        byte[] content = Files.readAllBytes(file);
+        return decode(Files.readAllBytes(file), unmarked);
+    }
+
+    /// Decodes the content of a text file as [#read] does.
+    public static String decode(byte[] content, Charset unmarked) throws CharacterCodingException {
         for (Mark mark : MARKS) {
             if (mark.begins(content)) {
                 return decode(content, mark.bytes.length(), mark.charset);
@@ -63,7 +67,8 @@ public final class TextFiles {
         return properties;
     }
 
-    private static String decode(byte[] content, int from, Charset charset) throws IOException {
+    private static String decode(byte[] content, int from, Charset charset)
+            throws CharacterCodingException {
         return charset.newDecoder()
                 .decode(ByteBuffer.wrap(content, from, content.length - from))
                 .toString();

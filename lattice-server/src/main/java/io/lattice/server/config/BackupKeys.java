@@ -1,5 +1,7 @@
 package io.lattice.server.config;
 
+import io.lattice.server.backup.keyring.KeyringException;
+import io.lattice.server.backup.keyring.KeyringFile;
 import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.S3Options;
@@ -7,6 +9,7 @@ import io.lattice.server.time.Durations;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,10 +136,11 @@ final class BackupKeys {
                 interval,
                 settings.getOrDefault(RETENTION),
                 holdMax,
-                keyring(settings, paths));
+                keyring(settings, paths, to));
     }
 
-    private static @Nullable KeyringSource keyring(Settings settings, LatticeConfig.Paths paths) {
+    private static @Nullable KeyringSource keyring(
+            Settings settings, LatticeConfig.Paths paths, @Nullable Location to) {
         Path file = readable(settings, KEYRING);
         List<String> command = settings.get(KEYRING_COMMAND);
         if (file == null) {
@@ -147,7 +151,24 @@ final class BackupKeys {
                     KEYRING_COMMAND, "a command", "nothing if encryption.keyring_path is set");
         }
         requireOutside(settings, KEYRING, file, paths);
+        if (to instanceof Location.Folder(var folder) && file.startsWith(folder)) {
+            settings.report(KEYRING, ValueType.quote(file.toString()), "a path outside backup.to");
+        }
+        if (!settings.isBroken(KEYRING)) {
+            requireKeyring(settings, file);
+        }
         return new KeyringSource.File(file);
+    }
+
+    private static void requireKeyring(Settings settings, Path file) {
+        try {
+            var _ = KeyringFile.read(file);
+        } catch (KeyringException e) {
+            settings.report(
+                    KEYRING, e.found() + " in " + ValueType.quote(file.toString()), e.allowed());
+        } catch (IOException e) {
+            settings.report(KEYRING, ValueType.quote(file.toString()), "a file that can be read");
+        }
     }
 
     private static @Nullable Path readable(Settings settings, ConfigKey<Path> key) {

@@ -1,20 +1,148 @@
 package io.lattice.server.backup.keyring;
 
+import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Upload;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.time.Instant;
+import java.util.function.Consumer;
 
-public final class EncryptedStore {
-    private EncryptedStore() {}
+/// Encrypts what is written to another store, and decrypts what is read from it. Names are not
+/// encrypted. Wrong content is a [BadObjectException], and failures of the other store pass through
+/// unchanged. Thread-safe.
+public final class EncryptedStore implements ObjectStore {
 
+    private final ObjectStore plain;
+    private final @Nullable KeyringReloader keyring;
+    private final boolean allowsPlain;
+
+    private EncryptedStore(
+            ObjectStore plain, @Nullable KeyringReloader keyring, boolean allowsPlain) {
+        this.plain = plain;
+        this.keyring = keyring;
+        this.allowsPlain = allowsPlain;
+    }
+
+    /// Wraps a store, and takes over the duty to close it, also if this call fails.
+    ///
+    /// @param keyring is read now, and again from time to time until the store is closed. If it is
+    ///     null, objects are written plain, and encrypted ones cannot be read
+    /// @param allowsPlain whether plain objects can be read in spite of a keyring. Anyone who can
+    ///     write to the store could have made them
+    /// @throws IOException if the keyring cannot be read
     public static ObjectStore over(
             ObjectStore plain, @Nullable KeyringSource keyring, boolean allowsPlain)
             throws IOException {
-        if (keyring != null) {
-            throw new IOException("this build cannot encrypt");
+        if (keyring == null) {
+            return new EncryptedStore(plain, null, true);
         }
-        return plain;
+        return closingOnFailure(
+                plain,
+                () -> {
+                    KeyringReloader reloader = new KeyringReloader(keyring);
+                    reloader.start();
+                    return new EncryptedStore(plain, reloader, allowsPlain);
+                });
+    }
+
+    @Override
+    public Upload create(String path) throws IOException {
+        if (keyring == null) {
+            return plain.create(path);
+        }
+        ObjectCipher cipher = new ObjectCipher(keyring.current().active(), path);
+        Upload stored = plain.create(path);
+        return closingOnFailure(stored, () -> cipher.encrypt(stored));
+    }
+
+    @Override
+    public InputStream open(String path) throws IOException {
+        PushbackInputStream stored = new PushbackInputStream(plain.open(path), ObjectHeader.BYTES);
+        return closingOnFailure(stored, () -> content(path, stored));
+    }
+
+    private InputStream content(String path, PushbackInputStream stored) throws IOException {
+        byte[] head = stored.readNBytes(ObjectHeader.BYTES);
+        ObjectHeader header = ObjectHeader.parse(path, head);
+        if (header != null) {
+            return new ObjectCipher(key(path, header.keyId()), path).decrypt(stored);
+        }
+        if (!allowsPlain) {
+            throw new BadObjectException(
+                    path,
+                    "is not encrypted; if it was written before encryption was turned on, accept it with --allow-plain");
+        }
+        stored.unread(head);
+        return stored;
+    }
+
+    private Key key(String path, String id) throws BadObjectException {
+        if (keyring == null) {
+            throw new BadObjectException(
+                    path,
+                    "is encrypted with key %s; give the keyring that has it with --keyring"
+                            .formatted(id));
+        }
+        Keyring keys = keyring.current();
+        Key key = keys.key(id);
+        if (key == null) {
+            throw new BadObjectException(
+                    path,
+                    "is encrypted with key %s, but the keyring has only %s"
+                            .formatted(id, String.join(", ", keys.ids())));
+        }
+        return key;
+    }
+
+    @Override
+    public String keyId() {
+        return keyring == null ? "" : keyring.current().activeId();
+    }
+
+    @Override
+    public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
+        plain.list(folder, after, sink);
+    }
+
+    @Override
+    public void delete(String path) throws IOException {
+        plain.delete(path);
+    }
+
+    @Override
+    public void discardUploads(String folder, Instant before) throws IOException {
+        plain.discardUploads(folder, before);
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (keyring != null) {
+            keyring.close();
+        }
+        plain.close();
+    }
+
+    private interface Wrapper<T> {
+        T make() throws IOException;
+    }
+
+    private static <T> T closingOnFailure(Closeable wrapped, Wrapper<T> wrapper)
+            throws IOException {
+        try {
+            return wrapper.make();
+        } catch (IOException | RuntimeException e) {
+            try {
+                wrapped.close();
+            } catch (IOException alsoFailed) {
+                e.addSuppressed(alsoFailed);
+            }
+            throw e;
+        }
     }
 }

@@ -1,0 +1,136 @@
+package io.lattice.server.backup.keyring;
+
+import io.lattice.statemachine.storage.FileTrees;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+
+/// Reads and changes the file of a keyring.
+///
+/// A change is written to `FILE.lock`, which then replaces the file atomically and durably. Only one
+/// process can create `FILE.lock`, so concurrent changes cannot lose a key.
+public final class KeyringFile {
+
+    private KeyringFile() {}
+
+    /// Makes one keyring from another.
+    @FunctionalInterface
+    public interface Edit {
+        Keyring apply(Keyring old) throws IOException;
+    }
+
+    /// Reads a keyring.
+    ///
+    /// @throws KeyringException if the file can be read, but is not a valid keyring
+    public static Keyring read(Path file) throws IOException {
+        byte[] content;
+        try (InputStream in = Files.newInputStream(file)) {
+            content = in.readNBytes(Keyring.BYTES_MAX + 1);
+        } catch (IOException e) {
+            throw failure("read", file, e);
+        }
+        return Keyring.parse(new KeyringSource.File(file), content);
+    }
+
+    /// Adds a random key. If the file does not exist, it is created with mode 0600, and the key is
+    /// the active one.
+    public static Keyring addKey(Path file) throws IOException {
+        return replace(
+                file,
+                () ->
+                        Files.exists(file)
+                                ? read(file).withRandomKey()
+                                : Keyring.create(new KeyringSource.File(file)));
+    }
+
+    /// Changes a keyring. The file keeps its owner, group and mode, and a link to it stays a link.
+    public static Keyring edit(Path file, Edit edit) throws IOException {
+        return replace(file, () -> edit.apply(read(file)));
+    }
+
+    private interface Content {
+        Keyring get() throws IOException;
+    }
+
+    private static Keyring replace(Path file, Content content) throws IOException {
+        Path target = target(file);
+        Path lock = target.resolveSibling(target.getFileName() + ".lock");
+        try {
+            Files.createFile(
+                    lock,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rw-------")));
+        } catch (FileAlreadyExistsException e) {
+            throw new IOException(
+                    "cannot change keyring %s: %s exists; remove it unless another command is running"
+                            .formatted(file, lock),
+                    e);
+        } catch (IOException e) {
+            throw failure("write", file, e);
+        }
+        boolean moved = false;
+        try {
+            Keyring keyring = content.get();
+            try {
+                Files.write(lock, keyring.text());
+                copyAccess(target, lock);
+                FileTrees.sync(lock);
+                FileTrees.moveOver(lock, target);
+            } catch (IOException e) {
+                throw failure("write", file, e);
+            }
+            moved = true;
+            return keyring;
+        } finally {
+            // After the move, a file with this name is another process's lock.
+            if (!moved) {
+                Files.deleteIfExists(lock);
+            }
+        }
+    }
+
+    /// Returns the file to replace, with links followed.
+    private static Path target(Path file) throws IOException {
+        if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            return file.toAbsolutePath();
+        }
+        if (!Files.isRegularFile(file)) {
+            throw new IOException("cannot write keyring %s: Not a regular file".formatted(file));
+        }
+        return file.toRealPath();
+    }
+
+    /// Keeps a keyring readable for the node's user when root changes it.
+    private static void copyAccess(Path from, Path to) throws IOException {
+        if (Files.exists(from)) {
+            PosixFileAttributes old = Files.readAttributes(from, PosixFileAttributes.class);
+            PosixFileAttributeView view =
+                    Files.getFileAttributeView(to, PosixFileAttributeView.class);
+            view.setOwner(old.owner());
+            view.setGroup(old.group());
+            view.setPermissions(old.permissions());
+        }
+    }
+
+    /// Returns an exception that names the cause. Several of Java's name only the file.
+    private static IOException failure(String verb, Path file, IOException cause) {
+        String reason =
+                switch (cause) {
+                    case AccessDeniedException _ -> "Permission denied";
+                    case NoSuchFileException _ -> "No such file or directory";
+                    case FileSystemException e when e.getReason() != null -> e.getReason();
+                    default -> cause.getMessage() != null ? cause.getMessage() : cause.toString();
+                };
+        return new IOException("cannot %s keyring %s: %s".formatted(verb, file, reason), cause);
+    }
+}

@@ -1,0 +1,96 @@
+package io.lattice.server.backup.keyring;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/// Keeps a keyring up to date. If its source fails, or lacks the key that is active, the problem is
+/// logged once and the previous keyring stays.
+///
+/// A dedicated thread polls the source, also while nothing is encrypted. Otherwise, a follower could
+/// miss a whole rotation, and encrypt with a retired key once it leads. Any thread may call
+/// [#current].
+final class KeyringReloader implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KeyringReloader.class);
+
+    private static final Duration FILE_INTERVAL = Duration.ofSeconds(2);
+
+    /// Each run of a program may be a paid or audited call to a key service.
+    private static final Duration PROGRAM_INTERVAL = Duration.ofMinutes(5);
+
+    private final KeyringSource source;
+    private final ScheduledExecutorService thread;
+    private volatile Keyring current;
+
+    /// The problem that the last poll found, or empty.
+    private String reported = "";
+
+    /// Reads the keyring for the first time.
+    KeyringReloader(KeyringSource source) throws IOException {
+        this.source = source;
+        this.current = source.read();
+        this.thread =
+                Executors.newSingleThreadScheduledExecutor(
+                        Thread.ofPlatform().name("lattice-keyring").daemon().factory());
+    }
+
+    /// Starts polling, unless the source is a pipe, which can be read only once.
+    void start() {
+        if (source instanceof KeyringSource.File(var path) && !Files.isRegularFile(path)) {
+            return;
+        }
+        long millis =
+                (source instanceof KeyringSource.File ? FILE_INTERVAL : PROGRAM_INTERVAL)
+                        .toMillis();
+        var _ = thread.scheduleWithFixedDelay(this::poll, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    Keyring current() {
+        return current;
+    }
+
+    void poll() {
+        try {
+            accept(source.read());
+        } catch (IOException | RuntimeException e) {
+            String problem = String.valueOf(e.getMessage());
+            if (!problem.equals(reported) && !thread.isShutdown()) {
+                reported = problem;
+                LOG.error(
+                        "the previous keyring stays in use, with the active key {}: {}",
+                        current.activeId(),
+                        problem,
+                        e instanceof IOException ? null : e);
+            }
+        }
+    }
+
+    private void accept(Keyring next) throws KeyringException {
+        Keyring previous = current;
+        if (next.key(previous.activeId()) == null) {
+            throw new KeyringException(
+                    source,
+                    "no key " + previous.activeId(),
+                    "a keyring with the key in use (if that key was retired, restart this process)");
+        }
+        current = next;
+        if (!reported.isEmpty()
+                || !next.ids().equals(previous.ids())
+                || !next.activeId().equals(previous.activeId())) {
+            LOG.info("{} reloaded: keys {}, active key {}", source, next.ids(), next.activeId());
+        }
+        reported = "";
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}
