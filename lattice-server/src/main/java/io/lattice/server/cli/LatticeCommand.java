@@ -1,8 +1,7 @@
 package io.lattice.server.cli;
 
-import java.io.PrintWriter;
-import java.nio.file.Path;
-import java.util.Map;
+import io.lattice.server.backup.commands.BackupCommands;
+
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
@@ -10,6 +9,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
+
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 
 /// Implements `lattice`, the parent of all subcommands. It is apart from [Main], so that a node's
 /// start loads nothing of picocli.
@@ -31,22 +36,25 @@ final class LatticeCommand implements Runnable {
     /// Builds the picocli parser with all subcommands.
     static CommandLine commandLine(
             PrintWriter out, PrintWriter err, Map<String, String> environment, NodeRunner runner) {
-        return new CommandLine(new LatticeCommand())
-                .addSubcommand(new StartCommand(environment, runner))
-                .addSubcommand(new InitCommand())
-                .addSubcommand(
-                        new CommandLine(new ConfigCommand())
-                                .addSubcommand(new ConfigCheckCommand(environment)))
-                .addSubcommand(
-                        new CommandLine(new CpCommand())
-                                .addSubcommand(new CpValidateCommand())
-                                .addSubcommand(new CpShowCommand(environment))
-                                .addSubcommand(new CpApplyCommand(environment)))
-                .addSubcommand(
-                        new CommandLine(new SnapshotCommand())
-                                .addSubcommand(new SnapshotStatusCommand())
-                                .addSubcommand(new SnapshotRestoreCommand()))
-                .addSubcommand(new MigrateCommand())
+        List<CommandLine> backups = BackupCommands.all(environment);
+        CommandLine lattice =
+                new CommandLine(new LatticeCommand())
+                        .addSubcommand(new StartCommand(environment, runner))
+                        .addSubcommand(new InitCommand())
+                        .addSubcommand(
+                                new CommandLine(new ConfigCommand())
+                                        .addSubcommand(new ConfigCheckCommand(environment)))
+                        .addSubcommand(
+                                new CommandLine(new CpCommand())
+                                        .addSubcommand(new CpValidateCommand())
+                                        .addSubcommand(new CpShowCommand(environment))
+                                        .addSubcommand(new CpApplyCommand(environment)))
+                        .addSubcommand(
+                                new CommandLine(new SnapshotCommand())
+                                        .addSubcommand(new SnapshotStatusCommand())
+                                        .addSubcommand(new SnapshotRestoreCommand()));
+        backups.forEach(lattice::addSubcommand);
+        return lattice.addSubcommand(new MigrateCommand())
                 .addSubcommand(new ResizeCommand())
                 .addSubcommand(new VersionCommand())
                 .addSubcommand(new CommandLine.HelpCommand())
@@ -55,6 +63,12 @@ final class LatticeCommand implements Runnable {
                 .setOut(out)
                 .setErr(err)
                 .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
+                .setExecutionStrategy(parsed -> {
+                    if (!Collections.disjoint(backups, parsed.asCommandLineList())) {
+                        Logging.errorsOnly();
+                    }
+                    return new CommandLine.RunLast().execute(parsed);
+                })
                 .setExecutionExceptionHandler((failure, _, _) -> Main.failed(err, failure));
     }
 

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 import javax.net.ssl.SSLException;
@@ -35,10 +37,11 @@ public record ClusterAddress(
     /// The name and password of an etcd user.
     public record Login(String user, String password) {}
 
-    /// Returns the address of one of the endpoints.
-    public ClusterAddress only(URI endpoint) {
-        return new ClusterAddress(
-                endpoint.getAuthority(), List.of(endpoint), ca, certificate, key, login, tenant);
+    /// Returns the same address, with which a client tries the endpoint at an index first.
+    public ClusterAddress beginningAt(int index) {
+        List<URI> rotated = new ArrayList<>(endpoints);
+        Collections.rotate(rotated, -index);
+        return new ClusterAddress(name, rotated, ca, certificate, key, login, tenant);
     }
 
     List<ManagedChannel> connect() throws IOException {

@@ -21,4 +21,8 @@ public record BackupConfig(
         Duration interval,
         Duration retention,
         Duration holdMax,
-        @Nullable KeyringSource keyring) {}
+        @Nullable KeyringSource keyring) {
+
+    /// The retention unless one is configured.
+    public static final Duration DEFAULT_RETENTION = Duration.ofDays(7);
+}

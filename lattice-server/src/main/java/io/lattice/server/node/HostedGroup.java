@@ -3,6 +3,8 @@ package io.lattice.server.node;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.gateway.admin.AdminService;
+import io.lattice.gateway.admin.TenantDirectory;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
@@ -20,10 +22,12 @@ import io.lattice.gateway.lock.LockService;
 import io.lattice.gateway.lock.WaitingCalls;
 import io.lattice.gateway.maintenance.AutoCompactor;
 import io.lattice.gateway.maintenance.ClusterService;
+import io.lattice.gateway.maintenance.HoldKeeper;
 import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.gateway.maintenance.SpaceGate;
 import io.lattice.gateway.maintenance.SpaceKeeper;
 import io.lattice.gateway.maintenance.SpaceReclaimer;
+import io.lattice.gateway.rpc.ArrivingTenants;
 import io.lattice.gateway.rpc.ClientApiVersion;
 import io.lattice.gateway.rpc.CorruptMember;
 import io.lattice.gateway.rpc.Headers;
@@ -46,6 +50,7 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
@@ -92,6 +97,7 @@ final class HostedGroup {
     /// @param reads tracks the reads in flight whose clients consume the response slowly
     /// @param watchHistory the threads that read the history for unsynced watchers
     /// @param fairHistory schedules the `watchHistory` threads fairly among tenants
+    /// @param directory finds the tenants of all groups on the node
     /// @param passwords hashes passwords
     /// @param scheduler runs the periodic background tasks of the groups
     /// @param fatal ends the process
@@ -104,6 +110,7 @@ final class HostedGroup {
             ActiveReads reads,
             ScheduledExecutorService watchHistory,
             FairExecutor fairHistory,
+            TenantDirectory directory,
             Passwords passwords,
             ScheduledExecutorService scheduler,
             BiConsumer<String, Throwable> fatal) {
@@ -160,6 +167,12 @@ final class HostedGroup {
                         headers::memberId);
         AutoCompactor autoCompactor =
                 new AutoCompactor(raft, () -> node.tenants().get().of(name), System::nanoTime);
+        HoldKeeper holdKeeper =
+                new HoldKeeper(
+                        raft,
+                        () -> node.tenants().get().of(name),
+                        spaceKeeper,
+                        config.backup().holdMax());
         this.corruptionCheck =
                 new CorruptionCheck(
                         name,
@@ -222,6 +235,10 @@ final class HostedGroup {
                                 "the automatic compaction",
                                 AutoCompactor.POLL_PAUSE,
                                 autoCompactor::poll),
+                        node.vital(
+                                "the check of the backups' holds",
+                                HoldKeeper.POLL_PAUSE,
+                                holdKeeper::poll),
                         new PeriodicTask(
                                 node.scheduler(),
                                 CorruptMember.POLL_PAUSE,
@@ -264,7 +281,15 @@ final class HostedGroup {
                                         limits.timeout(),
                                         node.scheduler())
                                 .bindService(),
-                        authentication.service().bindService());
+                        authentication.service().bindService(),
+                        new AdminService(
+                                        raft,
+                                        gate,
+                                        node.fairScans(),
+                                        node.directory(),
+                                        Objects.toString(config.backup().to(), ""))
+                                .bindService());
+        ArrivingTenants arriving = new ArrivingTenants(raft);
         this.services =
                 Stream.concat(
                                 aboutData.stream()
@@ -272,7 +297,8 @@ final class HostedGroup {
                                                 ServerInterceptors.intercept(
                                                         service,
                                                         new SpaceGate(spaceKeeper),
-                                                        corruptMember)),
+                                                        corruptMember,
+                                                        arriving)),
                                 aboutCluster.stream())
                         .toList();
         this.methods =

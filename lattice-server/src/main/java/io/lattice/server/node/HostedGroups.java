@@ -3,9 +3,15 @@ package io.lattice.server.node;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.rpc.TenantRouter;
+import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,9 +31,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Opens, tracks and closes the Raft groups on this node, as directed by the manifest (the
 /// description of the tenants and of the nodes that host each group).
@@ -471,8 +474,19 @@ final class HostedGroups {
 
     /// Returns the services of a group, or null if this node does not serve the group.
     TenantRouter.@Nullable Services methods(String group) {
+        HostedGroup here = served(group);
+        return here == null ? null : here.methods();
+    }
+
+    /// Returns this node's member of a group, or null if this node does not serve the group.
+    @Nullable GroupHandle handle(String group) {
+        HostedGroup here = served(group);
+        return here == null ? null : here.raft();
+    }
+
+    private @Nullable HostedGroup served(String group) {
         HostedGroup here = groups.get(group);
-        return here == null || leaving.contains(group) || !here.isReady() ? null : here.methods();
+        return here == null || leaving.contains(group) || !here.isReady() ? null : here;
     }
 
     /// Stops opening and leaving groups.

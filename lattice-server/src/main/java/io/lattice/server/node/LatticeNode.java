@@ -5,6 +5,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.routing.RoutingTable;
+import io.lattice.gateway.admin.TenantDirectory;
 import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
@@ -31,11 +32,13 @@ import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
+import io.lattice.raft.GroupHandle;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.connections.OpenFiles;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.config.GrpcListener;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BuildVersion;
@@ -46,6 +49,11 @@ import io.lattice.server.observability.NodeSnapshot;
 import io.lattice.server.observability.SlowRequests;
 import io.lattice.server.observability.Telemetry;
 import io.lattice.statemachine.storage.StoreOptions;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -62,9 +70,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// One running Lattice node. It wires together the Raft groups, their stores, the client port and
 /// telemetry, and defines the order in which they start and stop. An instance is started and
@@ -118,6 +123,7 @@ public final class LatticeNode {
     private final NodeObserver observer;
     private final ClientPort clientPort;
     private final @Nullable Telemetry telemetry;
+    private final @Nullable BackupShipper backup;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private volatile boolean removed;
 
@@ -165,6 +171,7 @@ public final class LatticeNode {
                                         config.limits().storeThreads()),
                         config.raft().snapshotThresholdEntries(),
                         LatticeNode::fatal);
+        TenantDirectory directory = new TenantDirectory(tenants, this::servedGroup);
         this.groups =
                 new HostedGroups(
                         raft,
@@ -183,6 +190,7 @@ public final class LatticeNode {
                                         watchHistory,
                                         WATCH_HISTORY_THREADS,
                                         Integer.MAX_VALUE),
+                                directory,
                                 passwords,
                                 scheduler,
                                 LatticeNode::fatal),
@@ -236,6 +244,17 @@ public final class LatticeNode {
         status.serving(true);
         certificates.start();
         groups.start();
+        this.backup =
+                config.backup().to() == null
+                        ? null
+                        : new BackupShipper(config.backup(), directory::hosted);
+        if (backup != null) {
+            backup.start();
+        }
+    }
+
+    private @Nullable GroupHandle servedGroup(String name) {
+        return groups.handle(name);
     }
 
     private @Nullable Telemetry openTelemetry(
@@ -531,6 +550,9 @@ public final class LatticeNode {
         health.enterTerminalState();
         status.serving(false);
         certificates.close();
+        if (backup != null) {
+            backup.close();
+        }
         try {
             groups.stopChanging();
             raft.handOver(HAND_OVER_TIME);

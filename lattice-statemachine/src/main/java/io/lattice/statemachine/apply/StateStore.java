@@ -326,6 +326,13 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
+    /// Returns an estimate of the number of changes in the history of all keyspaces.
+    public long estimatedChanges() {
+        try (ReadView _ = view()) {
+            return store.estimatedKeys(Family.EVENTS);
+        }
+    }
+
     /// Returns the bytes that count against a keyspace's quota. See [QuotaSize#counted].
     public long keyspaceBytes(int keyspace, boolean memory) {
         try (ReadView _ = view()) {

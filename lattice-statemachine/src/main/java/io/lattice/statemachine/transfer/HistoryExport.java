@@ -39,10 +39,9 @@ public final class HistoryExport {
         this.leases = new LeaseReader(view, keyspace);
     }
 
-    /// Passes everything that an empty keyspace needs to become this one, except for the changes
-    /// before revision `from`.
-    public void all(long from) throws IOException {
-        changes(from);
+    /// Passes everything that an empty keyspace needs to become this one.
+    public void all() throws IOException {
+        changes(0);
         leases();
         end(view.auth(keyspace) != AuthState.EMPTY);
     }

@@ -75,7 +75,8 @@ public final class Timeline {
         return only(ObjectName.Segment.class, objects.keySet());
     }
 
-    static <T> List<T> only(Class<T> kind, Collection<ObjectName> names) {
+    /// Returns the names of one kind.
+    public static <T> List<T> only(Class<T> kind, Collection<ObjectName> names) {
         return names.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 

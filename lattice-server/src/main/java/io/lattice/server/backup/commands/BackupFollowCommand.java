@@ -1,0 +1,90 @@
+package io.lattice.server.backup.commands;
+
+import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.backup.restore.Importer;
+import io.lattice.server.backup.restore.Standby;
+import io.lattice.server.backup.restore.Target;
+import io.lattice.server.backup.restore.TenantRestore;
+import io.lattice.server.client.EtcdClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Map;
+import java.util.concurrent.Callable;
+
+/// Implements `lattice backup follow`.
+@Command(
+        name = "follow",
+        sortOptions = false,
+        description = {
+            "Keep an unused tenant of a running cluster equal to a backup, as a standby.",
+            "The tenant serves no clients until lattice tenant promote. This command may be ended and run again at any time."
+        })
+final class BackupFollowCommand implements Callable<Integer> {
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            description = "The tenant in the backup (default: the only one).")
+    private @Nullable String tenant;
+
+    @Option(
+            names = "--timeline",
+            paramLabel = "ID",
+            description = "The tenant's timeline (default: the newest).")
+    private @Nullable String timelineId;
+
+    @Option(
+            names = "--into",
+            paramLabel = "TENANT",
+            description = "The tenant in the cluster (default: the same name).")
+    private @Nullable String into;
+
+    @Option(names = "--once", description = "End when the standby has all that the backup has.")
+    private boolean once;
+
+    @Mixin private BackupSource source = new BackupSource();
+
+    @Mixin private ClusterConnection connection = new ClusterConnection();
+
+    BackupFollowCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        PrintWriter out = spec.commandLine().getOut();
+        try (Archive archive = source.open(environment);
+                EtcdClient cluster = new EtcdClient(connection.address(environment, null))) {
+            String name = archive.onlyTenant(tenant);
+            Importer importer = new Importer(cluster, into != null ? into : name);
+            try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
+                var _ =
+                        TenantRestore.ofBackup(
+                                archive, name, timelineId, new Target.Latest(), importer, progress);
+            }
+            Standby standby = new Standby(archive, importer, out);
+            if (once && standby.catchUp()) {
+                return ExitCode.OK;
+            }
+            standby.follow();
+            out.printf(
+                    "lattice: tenant %s has been promoted, and follows the backup no longer%n",
+                    importer.tenant());
+        }
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,296 @@
+package io.lattice.server.backup.commands;
+
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.backup.restore.DataDirectory;
+import io.lattice.server.backup.restore.Importer;
+import io.lattice.server.backup.restore.Progress;
+import io.lattice.server.backup.restore.Restore;
+import io.lattice.server.backup.restore.ScratchCopy;
+import io.lattice.server.backup.restore.Target;
+import io.lattice.server.backup.restore.TenantRestore;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.time.Moments;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+
+/// Implements `lattice backup restore`.
+@Command(
+        name = "restore",
+        sortOptions = false,
+        description = {
+            "Restore a backup to its newest point, to a time or to a revision.",
+            "After a kill, run the same command again."
+        })
+final class BackupRestoreCommand implements Callable<Integer> {
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            description =
+                    "The tenant in the backup (default: all with --data-dir, else the only one).")
+    private @Nullable String tenant;
+
+    @Option(
+            names = "--timeline",
+            paramLabel = "ID",
+            description = "The tenant's timeline (default: the newest one that has the point).")
+    private @Nullable String timelineId;
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "The state when this second began: 2026-12-26T14:05:00Z, \"2026-12-26 14:05\", 14:05 or \"10m ago\".")
+    private @Nullable String at;
+
+    @Option(
+            names = "--revision",
+            paramLabel = "N",
+            description = "The state right after this revision.")
+    private @Nullable Long revision;
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description =
+                    "Make the paths.data_dir of a node of a new cluster. Do the same on each node.")
+    private @Nullable Path dataDirectory;
+
+    @Option(
+            names = "--output",
+            paramLabel = "FILE",
+            description = "Write a snapshot that etcd and Lattice can restore.")
+    private @Nullable Path output;
+
+    @Option(
+            names = "--into",
+            paramLabel = "TENANT",
+            description =
+                    "Import into an unused tenant of a running cluster. --from may then be a snapshot file.")
+    private @Nullable String into;
+
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            split = ",",
+            description =
+                    "With --data-dir: only the Raft groups that this node hosts (default: all).")
+    private List<String> groups = new ArrayList<>();
+
+    @Option(
+            names = "--single-group",
+            description =
+                    "With --data-dir: put all tenants into one group, for a cluster without a control plane.")
+    private boolean singleGroup;
+
+    @Option(
+            names = "--bump-revision",
+            paramLabel = "N",
+            description =
+                    "Raise the revision by this much, for clients that remember later ones. It needs --mark-compacted.")
+    private long bump;
+
+    @Option(names = "--mark-compacted", description = "Compact the history at the raised revision.")
+    private boolean markCompacted;
+
+    @Mixin private BackupSource source = new BackupSource();
+
+    @Mixin private ClusterConnection connection = new ClusterConnection();
+
+    BackupRestoreCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        check();
+        Target target = target();
+        List<String> report;
+        try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
+            if (into != null) {
+                report = intoCluster(into, target, progress);
+            } else if (output != null) {
+                report = toFile(output, target, progress);
+            } else {
+                report = toDirectory(Objects.requireNonNull(dataDirectory), target, progress);
+            }
+        }
+        report.forEach(line -> spec.commandLine().getOut().println("lattice: " + line));
+        return ExitCode.OK;
+    }
+
+    private void check() {
+        if (Stream.of(dataDirectory, output, into).filter(Objects::nonNull).count() != 1) {
+            throw misused("exactly one of --data-dir, --output and --into is needed");
+        }
+        if (bump < 0 || markCompacted != bump > 0) {
+            throw misused(
+                    "--bump-revision and --mark-compacted: found %d and %s; allowed a number above 0 with --mark-compacted, or neither"
+                            .formatted(bump, markCompacted));
+        }
+        if (dataDirectory == null && (singleGroup || !groups.isEmpty())) {
+            throw misused("--group and --single-group go with --data-dir only");
+        }
+        if (source.file() != null && (into == null || at != null || revision != null)) {
+            throw misused(
+                    "--from: found a file; allowed a folder or a bucket. A snapshot goes with --into alone, or with lattice snapshot restore");
+        }
+    }
+
+    private Target target() {
+        if (at != null && revision != null) {
+            throw misused("--at and --revision: found both; allowed one of them");
+        }
+        if (revision != null) {
+            if (revision < 1) {
+                throw misused("--revision: found " + revision + "; allowed 1 or more");
+            }
+            return new Target.Revision(revision);
+        }
+        try {
+            return at == null
+                    ? new Target.Latest()
+                    : new Target.Time(Moments.parse(at, ZonedDateTime.now(ZoneId.systemDefault())));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "--at: " + e.getMessage(), e);
+        }
+    }
+
+    private List<String> toDirectory(Path directory, Target target, Progress progress)
+            throws IOException {
+        DataDirectory.requireUsable(directory);
+        try (Archive archive = source.open(environment)) {
+            List<String> tenants =
+                    revision != null || timelineId != null
+                            ? List.of(archive.onlyTenant(tenant))
+                            : archive.tenants(tenant);
+            Map<String, List<Restore>> byGroup = new TreeMap<>();
+            for (String name : tenants) {
+                Restore restore = plan(archive, name, target, progress);
+                byGroup.computeIfAbsent(
+                                singleGroup ? StandaloneManifest.GROUP : restore.group(),
+                                _ -> new ArrayList<>())
+                        .add(restore);
+            }
+            if (!groups.isEmpty() && Collections.disjoint(groups, byGroup.keySet())) {
+                throw new IOException(
+                        "--group: found %s; allowed groups that the backup has: %s"
+                                .formatted(groups, byGroup.keySet()));
+            }
+            byGroup.keySet().removeIf(group -> !groups.isEmpty() && !groups.contains(group));
+            DataDirectory.restore(directory, byGroup, bump, progress);
+            List<String> report = new ArrayList<>();
+            byGroup.forEach((group, restores) ->
+                    restores.forEach(restore ->
+                            report.add(
+                                    describe(restore)
+                                            + " to group "
+                                            + group
+                                            + " in "
+                                            + directory)));
+            return report;
+        }
+    }
+
+    private List<String> toFile(Path file, Target target, Progress progress) throws IOException {
+        if (Files.exists(file) || !Files.isDirectory(file.toAbsolutePath().resolveSibling(""))) {
+            throw new IOException(
+                    "--output: found %s; allowed a new file in a directory that exists"
+                            .formatted(file));
+        }
+        try (Archive archive = source.open(environment)) {
+            Restore restore = plan(archive, archive.onlyTenant(tenant), target, progress);
+            try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
+                copy.save(file, progress);
+            }
+            return List.of(describe(restore) + " to " + file);
+        }
+    }
+
+    private Restore plan(Archive archive, String name, Target target, Progress progress)
+            throws IOException {
+        Restore restore = archive.plan(name, timelineId, target);
+        int timelines = Catalog.timelineIds(archive.store(), name).size();
+        if (timelineId == null && timelines > 1) {
+            progress.warn(
+                    "tenant %s has %d timelines, and %s is restored. lattice backup list shows them, and --timeline chooses another"
+                            .formatted(name, timelines, restore.timeline().id()));
+        }
+        return restore;
+    }
+
+    private String describe(Restore restore) {
+        return "restored tenant %s at revision %d (saved %s%s)"
+                .formatted(
+                        restore.timeline().tenant(),
+                        restore.revision(),
+                        Moments.format(restore.savedSecond()),
+                        bump == 0 ? "" : ", raised to " + (restore.revision() + bump));
+    }
+
+    private List<String> intoCluster(String name, Target target, Progress progress)
+            throws IOException, InterruptedException {
+        try (EtcdClient cluster = new EtcdClient(connection.address(environment, null))) {
+            Importer importer = new Importer(cluster, name);
+            Path file = source.file();
+            boolean arriving;
+            if (file != null) {
+                arriving =
+                        TenantRestore.ofSnapshot(
+                                file, source.workDirectory(environment), importer, progress);
+            } else {
+                try (Archive archive = source.open(environment)) {
+                    arriving =
+                            TenantRestore.ofBackup(
+                                    archive,
+                                    archive.onlyTenant(tenant),
+                                    timelineId,
+                                    target,
+                                    importer,
+                                    progress);
+                }
+            }
+            if (!arriving) {
+                throw new IOException(
+                        "--into: the tenant %s was already restored from this source, and serves clients at revision %d; allowed a tenant that was never used"
+                                .formatted(name, importer.revision()));
+            }
+            importer.open(bump);
+            return List.of(
+                    "restored tenant %s at revision %d; it serves clients now"
+                            .formatted(name, importer.revision()));
+        }
+    }
+
+    private ParameterException misused(String text) {
+        return new ParameterException(spec.commandLine(), text);
+    }
+}

@@ -1,0 +1,48 @@
+package io.lattice.server.backup.commands;
+
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Set;
+
+/// The option `--yes`, and the question that is asked without it.
+final class Confirmation {
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = {"--yes", "-y"},
+            description = "Do not ask before changing anything.")
+    private boolean yes;
+
+    /// Asks a question on the standard input, unless `--yes` is given.
+    ///
+    /// @throws IOException unless the answer is yes
+    void require(String question) throws IOException {
+        if (yes) {
+            return;
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        out.print(question + " [y/N] ");
+        out.flush();
+        String answer =
+                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
+                        .readLine();
+        if (answer == null) {
+            out.println();
+            throw new IOException(
+                    "nothing was changed: found no answer; allowed y, or the option --yes");
+        }
+        if (!Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT))) {
+            throw new IOException("nothing was changed");
+        }
+    }
+}

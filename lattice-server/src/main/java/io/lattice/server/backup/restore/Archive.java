@@ -1,0 +1,135 @@
+package io.lattice.server.backup.restore;
+
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.objects.Location;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.statemachine.storage.RocksStore;
+import io.lattice.statemachine.storage.StoreOptions;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/// The backups at one location, opened for reading. Its errors name what was asked for and what is
+/// there.
+///
+/// @param workDirectory the directory below which temporary files go
+public record Archive(Location location, ObjectStore store, Path workDirectory)
+        implements Closeable {
+
+    /// Returns the names of the tenants, of which there is at least one.
+    ///
+    /// @param only the one tenant that is wanted, or null for all
+    public List<String> tenants(@Nullable String only) throws IOException {
+        List<String> tenants = Catalog.tenants(store);
+        if (tenants.isEmpty()) {
+            throw new IOException(
+                    "--from: found no backup at %s; allowed what backup.to of a cluster names"
+                            .formatted(location));
+        }
+        if (only != null && !tenants.contains(only)) {
+            throw new IOException(
+                    "--tenant: found %s; allowed one that the backup has: %s"
+                            .formatted(only, String.join(", ", tenants)));
+        }
+        return only == null ? tenants : List.of(only);
+    }
+
+    /// Returns the named tenant, or else the only one.
+    public String onlyTenant(@Nullable String name) throws IOException {
+        List<String> tenants = tenants(name);
+        if (tenants.size() > 1) {
+            throw new IOException(
+                    "--tenant: found nothing; allowed one that the backup has: "
+                            + String.join(", ", tenants));
+        }
+        return tenants.getFirst();
+    }
+
+    /// Returns a tenant's timelines. The one that was written last comes last.
+    ///
+    /// @param id the one timeline that is wanted, or null for all
+    public List<Timeline> timelines(String tenant, @Nullable String id) throws IOException {
+        List<Timeline> all = Catalog.timelines(store, tenant);
+        List<Timeline> wanted =
+                all.stream()
+                        .filter(timeline -> id == null || timeline.id().id().equals(id))
+                        .toList();
+        if (wanted.isEmpty() && id != null) {
+            throw new IOException(
+                    "--timeline: found %s; allowed one that the backup of tenant %s has: %s"
+                            .formatted(
+                                    id,
+                                    tenant,
+                                    all.stream().map(timeline -> timeline.id().id()).toList()));
+        }
+        return wanted;
+    }
+
+    /// Chooses what to restore, without reading more than the names of most objects.
+    ///
+    /// @param timelineId the timeline, or null for the newest that had begun by the target
+    public Restore plan(String tenant, @Nullable String timelineId, Target target)
+            throws IOException {
+        Timeline timeline = choose(tenant, timelineId, target);
+        return plan(timeline, new Points(store, timeline).of(target));
+    }
+
+    Restore plan(Timeline timeline, Point point) throws IOException {
+        Restore restore = new Restore(store, timeline, point);
+        restore.requirePlan();
+        return restore;
+    }
+
+    private Timeline choose(String tenant, @Nullable String id, Target target) throws IOException {
+        List<Timeline> timelines = timelines(tenant, id);
+        if (timelines.isEmpty()) {
+            throw new IOException("tenant %s: found no objects at %s".formatted(tenant, location));
+        }
+        return timelines.reversed().stream()
+                .filter(timeline -> covers(timeline, target))
+                .findFirst()
+                .orElse(target instanceof Target.Time ? timelines.getFirst() : timelines.getLast());
+    }
+
+    private static boolean covers(Timeline timeline, Target target) {
+        return switch (target) {
+            case Target.Latest _ -> true;
+            case Target.Time(var second) -> timeline.objects().first().second() <= second;
+            case Target.Revision(var revision) ->
+                    timeline.objects().stream()
+                            .anyMatch(name -> new Point(name.sequence(), revision).isIn(name));
+        };
+    }
+
+    /// Restores into a temporary store.
+    ///
+    /// @param readable the oldest revision that the caller wants to read
+    public ScratchCopy copy(Restore restore, long readable, Progress progress) throws IOException {
+        return copy(restore, readable, 0, progress);
+    }
+
+    /// Restores into a temporary store, and raises the revision by `bump`.
+    public ScratchCopy copy(Restore restore, long readable, long bump, Progress progress)
+            throws IOException {
+        return ScratchCopy.make(
+                workDirectory,
+                StandaloneManifest.keyspace(restore.timeline().tenant()),
+                (directory, snapshot) -> {
+                    try (RocksStore database =
+                            RocksStore.open(directory, StoreOptions.defaults())) {
+                        var _ = restore.into(database, snapshot, readable, bump, progress);
+                    }
+                });
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.close();
+    }
+}

@@ -1,0 +1,185 @@
+package io.lattice.server.backup.restore;
+
+import io.lattice.proto.admin.DescribeImportRequest;
+import io.lattice.proto.admin.ImportRequest;
+import io.lattice.proto.admin.ImportState;
+import io.lattice.proto.command.ImportStep;
+import io.lattice.proto.history.HistoryRecord;
+import io.lattice.proto.store.Residence;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
+import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.mvcc.PortableChanges;
+import io.lattice.statemachine.transfer.HistoryExport;
+import io.lattice.statemachine.transfer.HistorySink;
+import io.lattice.statemachine.txn.Refusal;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Sends a history to a tenant of a running cluster, in parts that each become one command. It
+/// skips the changes that the tenant has already, so an interrupted import continues where it was.
+public final class Importer {
+
+    /// The size of a part, unless it is a single record.
+    private static final int PART_BYTES = 256 << 10;
+
+    /// How long opening waits for a running import to reach its next boundary.
+    private static final Duration OPEN_WAIT = Duration.ofSeconds(15);
+
+    private static final Duration OPEN_PAUSE = Duration.ofMillis(100);
+
+    private final EtcdClient cluster;
+    private final String tenant;
+    private final long id = new SecureRandom().nextLong();
+    private final List<HistoryRecord> part = new ArrayList<>();
+    private int partBytes;
+    private ImportState state = ImportState.getDefaultInstance();
+
+    /// Creates an importer that does not know the tenant's state yet.
+    public Importer(EtcdClient cluster, String tenant) {
+        this.cluster = cluster;
+        this.tenant = tenant;
+    }
+
+    public String tenant() {
+        return tenant;
+    }
+
+    /// Fetches the tenant's state, and drops the records that were not sent yet.
+    public ImportState refresh() throws IOException, InterruptedException {
+        part.clear();
+        partBytes = 0;
+        state =
+                cluster.admin(admin ->
+                        admin.describeImport(
+                                DescribeImportRequest.newBuilder().setTenant(tenant).build()));
+        return state;
+    }
+
+    Residence residence() {
+        return state.getResidence();
+    }
+
+    /// Returns the tenant's revision after the last step.
+    public long revision() {
+        return state.getRevision();
+    }
+
+    boolean isArriving() {
+        return residence().getState() == Residence.State.ARRIVING;
+    }
+
+    /// Checks that the tenant is empty, or has been importing the same source.
+    void requireSource(String source) throws IOException {
+        String known = residence().getSource();
+        if (known.isEmpty() ? !state.getEmpty() : !known.equals(source)) {
+            throw new IOException(
+                    "--into: found the tenant %s with %s; allowed a tenant that was never used"
+                            .formatted(
+                                    tenant,
+                                    known.isEmpty() ? "data of its own" : "a copy of " + known));
+        }
+    }
+
+    /// Sends a whole copy, or what is missing of it.
+    ///
+    /// @param position identifies the copy within its source
+    void copy(String source, String position, ScratchCopy copy, Progress progress)
+            throws IOException, InterruptedException {
+        step(
+                ImportStep.newBuilder()
+                        .setArrive(
+                                ImportStep.Arrive.newBuilder()
+                                        .setSource(source)
+                                        .setPosition(position)));
+        progress.begin("importing into " + tenant, copy.changes());
+        HistorySink sink = sink(position);
+        // Skipped changes are read too, so that the progress is true.
+        new HistoryExport(
+                        copy.view(),
+                        copy.keyspace(),
+                        record -> {
+                            progress.advance(record.hasChange() ? 1 : 0);
+                            sink.accept(record);
+                        })
+                .all();
+    }
+
+    /// Returns a sink for records that end with a boundary.
+    ///
+    /// @param position what the tenant remembers together with that boundary
+    HistorySink sink(String position) {
+        return record -> {
+            try {
+                add(record, position);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("the import was interrupted");
+            }
+        };
+    }
+
+    private void add(HistoryRecord record, String position)
+            throws IOException, InterruptedException {
+        if (!isImported(record)) {
+            if (partBytes > 0 && partBytes + record.getSerializedSize() > PART_BYTES) {
+                send("");
+            }
+            part.add(record);
+            partBytes += record.getSerializedSize();
+        }
+        if (record.hasBoundary()) {
+            send(position);
+        }
+    }
+
+    private boolean isImported(HistoryRecord record) {
+        Revision last = new Revision(residence().getChangeRevision(), residence().getChangeSub());
+        return record.hasChange()
+                ? PortableChanges.revision(record.getChange()).compareTo(last) <= 0
+                : record.hasBoundary() && record.getBoundary().getRevision() < last.main();
+    }
+
+    private void send(String position) throws IOException, InterruptedException {
+        step(
+                ImportStep.newBuilder()
+                        .setAppend(
+                                ImportStep.Append.newBuilder()
+                                        .setImports(residence().getImports())
+                                        .setImporter(id)
+                                        .addAllRecords(part)
+                                        .setPosition(position)));
+        part.clear();
+        partBytes = 0;
+    }
+
+    /// Lets the tenant serve clients. If another process is importing, it waits for a boundary.
+    ///
+    /// @param bump the amount by which to raise the revision; if positive, all history is compacted
+    public void open(long bump) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + OPEN_WAIT.toNanos();
+        while (true) {
+            try {
+                step(ImportStep.newBuilder().setOpen(ImportStep.Open.newBuilder().setBump(bump)));
+                return;
+            } catch (EtcdException e) {
+                if (!e.is(Refusal.IMPORT_INCOMPLETE)
+                        || !residence().getCopied()
+                        || System.nanoTime() - deadline > 0) {
+                    throw e;
+                }
+            }
+            Thread.sleep(OPEN_PAUSE);
+        }
+    }
+
+    private void step(ImportStep.Builder step) throws IOException, InterruptedException {
+        ImportRequest request = ImportRequest.newBuilder().setTenant(tenant).setStep(step).build();
+        state = cluster.admin(admin -> admin.importHistory(request));
+    }
+}

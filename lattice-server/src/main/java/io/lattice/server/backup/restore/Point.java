@@ -1,0 +1,43 @@
+package io.lattice.server.backup.restore;
+
+import io.lattice.server.backup.format.ObjectName;
+
+import java.io.IOException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// An exact place in a timeline: a revision within or at the end of the objects with a sequence.
+/// Restoring a point gives the same state whenever it is done, which a [Target] does not.
+record Point(long sequence, long revision) {
+
+    private static final Pattern FORM = Pattern.compile("(\\d{1,18})-(\\d{1,19})");
+
+    static Point endOf(ObjectName name) {
+        return new Point(name.sequence(), name.revision());
+    }
+
+    /// Parses what [#toString] has printed.
+    static Point parse(String text) throws IOException {
+        Matcher parts = FORM.matcher(text);
+        if (!parts.matches()) {
+            throw new IOException(
+                    "the tenant's import is at \"%s\", which is no point in a backup"
+                            .formatted(text));
+        }
+        return new Point(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));
+    }
+
+    /// Returns whether an object has this point's state, or leads to it.
+    boolean isIn(ObjectName name) {
+        return name.sequence() == sequence
+                && (name.revision() == revision
+                        || (name instanceof ObjectName.Segment segment
+                                && segment.first() <= revision
+                                && revision <= segment.revision()));
+    }
+
+    @Override
+    public String toString() {
+        return sequence + "-" + revision;
+    }
+}

@@ -1,0 +1,143 @@
+package io.lattice.server.backup.restore;
+
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Segments;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.objects.BadObjectException;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.time.Moments;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/// Finds the [Point] that a [Target] means in a timeline, and words the errors if there is none.
+record Points(ObjectStore store, Timeline timeline) {
+
+    /// How long after its time was read an entry may be applied.
+    private static final long LATE_SECONDS = 10;
+
+    Point of(Target target) throws IOException {
+        return switch (target) {
+            case Target.Latest _ -> Point.endOf(Objects.requireNonNull(timeline.newest()));
+            case Target.Revision(var revision) -> atRevision(revision, Long.MAX_VALUE);
+            case Target.Time(var second) -> atRevision(revisionAt(second), second);
+        };
+    }
+
+    /// Returns the last point with a revision. Segments without changes of keys may follow each
+    /// other there, with other users or another compaction.
+    ///
+    /// @param secondMax the time of the last such segment that counts
+    private Point atRevision(long revision, long secondMax) throws IOException {
+        Set<ObjectName> restorable = timeline.restorable();
+        Optional<ObjectName> found =
+                timeline.objects().stream()
+                        .filter(name -> new Point(name.sequence(), revision).isIn(name))
+                        .filter(name ->
+                                name.second() <= secondMax
+                                        || (name instanceof ObjectName.Segment segment
+                                                && segment.hasChanges()))
+                        .max(
+                                Comparator.<ObjectName, Boolean>comparing(restorable::contains)
+                                        .thenComparing(ObjectName.ORDER));
+        if (found.isEmpty()) {
+            throw unrestorable("the backup does not contain revision " + revision, revision, null);
+        }
+        return new Point(found.get().sequence(), revision);
+    }
+
+    private long revisionAt(long second) throws IOException {
+        Set<ObjectName> reached = new HashSet<>();
+        long revision = 0;
+        for (ObjectName name : timeline.objects()) {
+            if (name.second() <= second) {
+                reached.add(name);
+                revision = Math.max(revision, name.revision());
+            } else if (name instanceof ObjectName.Segment segment
+                    && segment.revision() >= revision) {
+                if (timeline.before(segment).stream().noneMatch(reached::contains)) {
+                    throw notAt(second, revision);
+                }
+                long later = firstRevisionFrom(segment, second);
+                if (later > 0) {
+                    return later - 1;
+                }
+                // A change can enter the log just before one segment and be in the next.
+                reached.add(segment);
+                revision = segment.revision();
+                if (segment.second() > second + LATE_SECONDS) {
+                    return revision;
+                }
+            } else if (name.revision() > revision) {
+                throw notAt(second, revision);
+            }
+        }
+        return revision;
+    }
+
+    private IOException notAt(long second, long revisionBefore) {
+        String where = revisionBefore == 0 ? "begins after " : "has a gap at ";
+        return unrestorable("the backup " + where + Moments.format(second), revisionBefore, null);
+    }
+
+    /// Returns a segment's first revision that was made in or after a second, or 0 if it has none.
+    private long firstRevisionFrom(ObjectName.Segment segment, long second) throws IOException {
+        long[] first = {0};
+        if (segment.hasChanges()) {
+            try {
+                var _ =
+                        Segments.read(
+                                store.open(timeline.id().path(segment)),
+                                timeline.id(),
+                                segment,
+                                null,
+                                record -> {
+                                    if (first[0] == 0 && record.getTime().getSecond() >= second) {
+                                        first[0] = record.getTime().getRevision();
+                                    }
+                                });
+            } catch (BadObjectException e) {
+                throw without(segment).unrestorable(e, segment.revision());
+            }
+        }
+        return first[0];
+    }
+
+    Points without(ObjectName name) {
+        return new Points(store, timeline.without(List.of(name)));
+    }
+
+    IOException unrestorable(BadObjectException cause, long revision) {
+        return unrestorable(String.valueOf(cause.getMessage()), revision, cause);
+    }
+
+    /// Returns the error that names a problem and the nearest point that can be restored.
+    IOException unrestorable(String problem, long revision, @Nullable Exception cause) {
+        List<Timeline.Span> spans = timeline.spans();
+        List<Timeline.Span> earlier =
+                spans.stream().filter(span -> span.last().revision() <= revision).toList();
+        String advice;
+        if (!earlier.isEmpty()) {
+            advice =
+                    "The last point that can be restored before that is "
+                            + describe(earlier.getLast().last());
+        } else if (!spans.isEmpty()) {
+            advice = "Nothing earlier can be restored; the backup has " + spans.getFirst();
+        } else {
+            advice = "Nothing in timeline " + timeline.id().id() + " can be restored";
+        }
+        return new IOException(
+                "tenant %s: %s. %s".formatted(timeline.id().tenant(), problem, advice), cause);
+    }
+
+    private static String describe(ObjectName end) {
+        return "--revision %d, of %s".formatted(end.revision(), Moments.format(end.second()));
+    }
+}

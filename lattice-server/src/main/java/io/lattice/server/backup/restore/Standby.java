@@ -1,0 +1,185 @@
+package io.lattice.server.backup.restore;
+
+import io.lattice.proto.store.Residence;
+import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.Link;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Segments;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.BadObjectException;
+import io.lattice.server.client.EtcdException;
+import io.lattice.server.time.Moments;
+import io.lattice.statemachine.txn.Refusal;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/// Keeps a tenant that holds a copy of a backup up to date with that backup's new segments. Its
+/// position is in the tenant's replicated state, so any process can take over.
+public final class Standby {
+
+    private static final Duration POLL_PAUSE = Duration.ofSeconds(1);
+
+    /// How long a segment may be missing, because a listing or a copy of the backup can be ahead
+    /// of it.
+    private static final Duration GAP_WAIT = Duration.ofSeconds(30);
+
+    private static final int POLLS_PER_TIMELINE_CHECK = 30;
+
+    private final Archive archive;
+    private final Importer importer;
+    private final TimelineId timeline;
+    private final PrintWriter out;
+
+    /// The last segment that this process has imported.
+    private ObjectName.@Nullable Segment imported;
+
+    /// A problem that waiting does not solve.
+    private static final class StuckException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        StuckException(String problem, @Nullable Exception cause) {
+            super(problem, cause);
+        }
+    }
+
+    /// Creates the standby of a tenant into which [TenantRestore#ofBackup] has copied.
+    public Standby(Archive archive, Importer importer, PrintWriter out) {
+        this.archive = archive;
+        this.importer = importer;
+        this.timeline = Objects.requireNonNull(TenantRestore.timelineOf(importer.residence()));
+        this.out = out;
+    }
+
+    /// Follows the backup until the tenant is promoted. It outlasts outages of the backup's location
+    /// and of the cluster.
+    ///
+    /// @throws IOException if the backup no longer continues the tenant's history
+    public void follow() throws IOException, InterruptedException {
+        Set<TimelineId> known = Set.copyOf(Catalog.timelineIds(archive.store(), timeline.tenant()));
+        long healthyNanos = System.nanoTime();
+        String reported = "";
+        for (long polls = 1; ; polls++) {
+            try {
+                if (!catchUp()) {
+                    return;
+                }
+                if (polls % POLLS_PER_TIMELINE_CHECK == 0 || !reported.isEmpty()) {
+                    requireNoNewTimeline(known);
+                }
+                healthyNanos = System.nanoTime();
+                reported = "";
+            } catch (IOException e) {
+                if (e instanceof EtcdException refused && refused.is(Refusal.NOT_ARRIVING)) {
+                    return;
+                }
+                boolean lasting =
+                        e instanceof StuckException
+                                || (e instanceof EtcdException refused && !refused.isTransient());
+                if (lasting && System.nanoTime() - healthyNanos > GAP_WAIT.toNanos()) {
+                    throw e;
+                }
+                if (!reported.equals(e.getMessage())) {
+                    reported = String.valueOf(e.getMessage());
+                    out.println("lattice: warning: " + reported + "; trying again");
+                }
+            }
+            Thread.sleep(POLL_PAUSE);
+        }
+    }
+
+    private void requireNoNewTimeline(Set<TimelineId> known)
+            throws IOException, InterruptedException {
+        for (TimelineId other : Catalog.timelineIds(archive.store(), timeline.tenant())) {
+            // A promoted standby may write its own backup to the same location.
+            if (!known.contains(other)
+                    && importer.refresh().getResidence().getState() == Residence.State.ARRIVING) {
+                throw stuck(
+                        "a cluster has begun the timeline "
+                                + other
+                                + ", for example after a restore",
+                        null);
+            }
+        }
+    }
+
+    /// Imports the segments that the tenant lacks. Returns false if the tenant has been promoted.
+    public boolean catchUp() throws IOException, InterruptedException {
+        var _ = importer.refresh();
+        if (!importer.isArriving()) {
+            return false;
+        }
+        Point at = Point.parse(importer.residence().getPosition());
+        Timeline listed = Timeline.listFrom(archive.store(), timeline, at.sequence());
+        if (!(listed.newest() instanceof ObjectName.Segment newest)) {
+            throw stuck("the backup has no segment from sequence " + at.sequence() + " on", null);
+        }
+        if (newest.equals(imported) && importer.residence().getWhole()) {
+            return true;
+        }
+        try {
+            // The segment at the position is read again, because two leaders may each have written
+            // one.
+            List<ObjectName.Segment> segments =
+                    Chain.to(
+                            archive.store(),
+                            listed,
+                            newest,
+                            first -> first.sequence() == at.sequence());
+            if (segments.getFirst().sequence() != at.sequence()) {
+                throw stuck(
+                        Chain.missingBefore(archive.store(), timeline, segments.getFirst()), null);
+            }
+            importAll(segments);
+        } catch (BadObjectException e) {
+            throw stuck(String.valueOf(e.getMessage()), e);
+        }
+        out.printf(
+                "lattice: tenant %s is at revision %d, of %s%n",
+                importer.tenant(), importer.revision(), Moments.format(newest.second()));
+        return true;
+    }
+
+    private void importAll(List<ObjectName.Segment> segments) throws IOException {
+        try (Scratch scratch = Scratch.in(archive.workDirectory())) {
+            Path file = scratch.resolve("segment");
+            Link link = null;
+            for (ObjectName.Segment segment : segments) {
+                if (segment.equals(imported)) {
+                    continue;
+                }
+                try (InputStream object = archive.store().open(timeline.path(segment))) {
+                    Files.copy(object, file, StandardCopyOption.REPLACE_EXISTING);
+                }
+                // An import cannot be taken back, so the segment is verified first.
+                link = Segments.read(Files.newInputStream(file), timeline, segment, link, _ -> {});
+                var _ =
+                        Segments.read(
+                                Files.newInputStream(file),
+                                timeline,
+                                segment,
+                                null,
+                                importer.sink(Point.endOf(segment).toString()));
+                imported = segment;
+            }
+        }
+    }
+
+    private StuckException stuck(String problem, @Nullable Exception cause) {
+        return new StuckException(
+                "%s. The standby %s stays at revision %d, where it can be promoted. To follow the backup further, begin again with an unused tenant"
+                        .formatted(problem, importer.tenant(), importer.revision()),
+                cause);
+    }
+}

@@ -1,0 +1,14 @@
+package io.lattice.server.backup.restore;
+
+/// The point to which a tenant is to be restored, as the user names it.
+public sealed interface Target {
+
+    /// The newest point in the backup.
+    record Latest() implements Target {}
+
+    /// The state right after a revision.
+    record Revision(long revision) implements Target {}
+
+    /// The state when a second began.
+    record Time(long second) implements Target {}
+}

@@ -1,0 +1,112 @@
+package io.lattice.server.backup.restore;
+
+import io.lattice.proto.store.Residence;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.statemachine.backup.KeyspaceRestore;
+import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.mvcc.HistoryWriter;
+import io.lattice.statemachine.storage.RocksStore;
+import io.lattice.statemachine.storage.StoreOptions;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+
+/// Copies a backup or a snapshot into an unused tenant of a running cluster. The source is verified
+/// in a temporary store before anything is sent. The tenant serves no clients until the caller
+/// opens it. Running a copy again continues it.
+public final class TenantRestore {
+
+    private static final String BACKUP = "backup ";
+    private static final int SNAPSHOT_KEYSPACE = 1;
+
+    private TenantRestore() {}
+
+    /// Copies a snapshot file, and returns whether the tenant still has to be opened.
+    public static boolean ofSnapshot(
+            Path path, Path workDirectory, Importer importer, Progress progress)
+            throws IOException, InterruptedException {
+        var _ = importer.refresh();
+        try (SnapshotFile file = SnapshotFile.open(path)) {
+            String source = "snapshot " + HexFormat.of().formatHex(file.digest(true));
+            importer.requireSource(source);
+            if (!importer.residence().getCopied()) {
+                progress.begin("loading " + path.getFileName(), Files.size(path));
+                try (ScratchCopy copy =
+                        ScratchCopy.make(
+                                workDirectory,
+                                SNAPSHOT_KEYSPACE,
+                                (database, _) -> load(file, database, progress))) {
+                    importer.copy(source, "", copy, progress);
+                }
+            }
+        }
+        return importer.isArriving();
+    }
+
+    private static void load(SnapshotFile file, Path directory, Progress progress)
+            throws IOException {
+        try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults())) {
+            HistoryWriter writer = new HistoryWriter(database, SNAPSHOT_KEYSPACE);
+            KeyspaceRestore.Loaded loaded =
+                    KeyspaceRestore.load(file, writer, SNAPSHOT_KEYSPACE, progress::advance);
+            writer.finish(loaded.counters(), loaded.droppedUpTo());
+        }
+    }
+
+    /// Copies a tenant's backup, and returns whether the tenant still has to be opened. An
+    /// interrupted copy is finished at its own point, even if the backup has grown meanwhile.
+    ///
+    /// @param timelineId the timeline, or null to let the target choose
+    public static boolean ofBackup(
+            Archive archive,
+            String tenant,
+            @Nullable String timelineId,
+            Target target,
+            Importer importer,
+            Progress progress)
+            throws IOException, InterruptedException {
+        var _ = importer.refresh();
+        TimelineId begun = timelineOf(importer.residence());
+        boolean resumes =
+                begun != null
+                        && begun.tenant().equals(tenant)
+                        && (timelineId == null || timelineId.equals(begun.id()));
+        Restore restore;
+        if (begun != null && resumes) {
+            Point point = Point.parse(importer.residence().getPosition());
+            if (!(target instanceof Target.Latest)
+                    && archive.plan(tenant, begun.id(), target).revision() != point.revision()) {
+                throw new IOException(
+                        "--into: found the tenant %s with a copy of revision %d; allowed that revision, or another tenant"
+                                .formatted(importer.tenant(), point.revision()));
+            }
+            if (importer.residence().getCopied()) {
+                return importer.isArriving();
+            }
+            restore = archive.plan(Timeline.list(archive.store(), begun), point);
+        } else {
+            restore = archive.plan(tenant, timelineId, target);
+        }
+        String source = BACKUP + restore.timeline();
+        importer.requireSource(source);
+        try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
+            importer.copy(source, restore.point().toString(), copy, progress);
+        }
+        return true;
+    }
+
+    /// Returns the timeline that a tenant imports or has imported, or null if there is none.
+    static @Nullable TimelineId timelineOf(Residence residence) {
+        String source = residence.getSource();
+        int slash = source.indexOf('/');
+        return source.startsWith(BACKUP) && slash > 0
+                ? new TimelineId(
+                        source.substring(BACKUP.length(), slash), source.substring(slash + 1))
+                : null;
+    }
+}

@@ -1,0 +1,106 @@
+package io.lattice.server.backup.shipping;
+
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.raft.GroupHandle;
+import io.lattice.server.backup.keyring.EncryptedStore;
+import io.lattice.server.backup.objects.Location;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.config.BackupConfig;
+import io.lattice.statemachine.keyspace.FeatureLevel;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/// Runs the continuous backup on a node. It polls the hosted tenants, and gives each of those that
+/// this node leads to its [TenantShipper]. An instance is started once and closed once.
+public final class BackupShipper implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BackupShipper.class);
+
+    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+
+    private final Supplier<List<HostedTenant>> tenants;
+    private final Schedule schedule;
+    private final Destination target;
+    private final BaseThread bases;
+    private final Thread thread =
+            Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::run);
+
+    /// The shippers of the tenants that this node leads, by name. Owned by the thread.
+    private final Map<String, TenantShipper> shippers = new HashMap<>();
+
+    /// Creates the shipper. The object store is opened when it is first needed.
+    ///
+    /// @param config settings that name a location
+    public BackupShipper(BackupConfig config, Supplier<List<HostedTenant>> tenants) {
+        Location location = Objects.requireNonNull(config.to(), "backup.to");
+        this.tenants = tenants;
+        this.schedule = new Schedule(config.interval(), config.retention());
+        this.target =
+                new Destination(() -> {
+                    ObjectStore plain = location.open(config.s3(), System.getenv());
+                    try {
+                        return EncryptedStore.over(plain, config.keyring(), false);
+                    } catch (IOException e) {
+                        plain.close();
+                        throw e;
+                    }
+                });
+        this.bases = new BaseThread(target);
+    }
+
+    /// Starts the thread that writes segments.
+    public void start() {
+        thread.start();
+    }
+
+    private void run() {
+        try (GuardedCalls calls = new GuardedCalls(target, "lattice-backup-io")) {
+            while (!target.isClosed()) {
+                poll(calls);
+                Thread.sleep(POLL_PAUSE);
+            }
+        } catch (InterruptedException e) {
+            LOG.debug("the backup has stopped", e);
+        }
+    }
+
+    private void poll(GuardedCalls calls) throws InterruptedException {
+        Set<String> led = new HashSet<>();
+        for (HostedTenant tenant : tenants.get()) {
+            GroupHandle group = tenant.group();
+            if (group.view().isReadyLeader()
+                    && group.has(FeatureLevel.BACKUPS)
+                    && !tenant.state().isArriving()) {
+                long term = group.view().term();
+                led.add(tenant.tenant().name());
+                shippers.compute(
+                                tenant.tenant().name(),
+                                (_, known) ->
+                                        known != null && known.term() == term
+                                                ? known
+                                                : new TenantShipper(term, schedule, calls, bases))
+                        .poll(tenant);
+            }
+        }
+        shippers.keySet().retainAll(led);
+    }
+
+    /// Abandons the uploads in flight. Their threads release the stores within a moment.
+    @Override
+    public void close() {
+        target.close();
+        thread.interrupt();
+        bases.close();
+    }
+}

@@ -1,0 +1,182 @@
+package io.lattice.server.backup.shipping;
+
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Upload;
+import io.lattice.server.time.Durations;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/// Makes the calls of one thread to the object store on a companion thread. A network file system
+/// or a bucket can block a call for any time. The calling thread must nevertheless be able to
+/// release its view of the node's store, and to report the failure.
+final class GuardedCalls implements AutoCloseable {
+
+    private static final Duration CALL_TIME_MAX = Duration.ofMinutes(2);
+    private static final long POLL_MS = 200;
+    private static final int WAITING_MAX = 4;
+
+    private final Destination target;
+    private final ThreadPoolExecutor companion;
+
+    GuardedCalls(Destination target, String threadName) {
+        this.target = target;
+        this.companion =
+                new ThreadPoolExecutor(
+                        1,
+                        1,
+                        1,
+                        TimeUnit.MINUTES,
+                        new ArrayBlockingQueue<>(WAITING_MAX),
+                        Thread.ofPlatform().name(threadName).daemon().factory());
+        companion.allowCoreThreadTimeOut(true);
+    }
+
+    /// Returns a store that can only write, list and delete.
+    ///
+    /// @param check runs while a call waits, and abandons the call by throwing
+    ObjectStore store(Runnable check) {
+        return new Store(check);
+    }
+
+    private interface Call<T> {
+        T on(ObjectStore store) throws IOException;
+    }
+
+    private interface Action {
+        void on(ObjectStore store) throws IOException;
+    }
+
+    private <T> Future<T> submit(Call<T> call) throws IOException {
+        try {
+            return companion.submit(() -> call.on(target.store()));
+        } catch (RejectedExecutionException e) {
+            if (companion.isShutdown()) {
+                throw new CancellationException("the node stops");
+            }
+            throw new IOException("an earlier request to the backup's location still hangs", e);
+        }
+    }
+
+    private <T> T await(Future<T> result, Runnable check) throws IOException {
+        long deadline = System.nanoTime() + CALL_TIME_MAX.toNanos();
+        try {
+            while (true) {
+                try {
+                    return result.get(POLL_MS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException e) {
+                    check.run();
+                    if (System.nanoTime() - deadline > 0) {
+                        throw new IOException(
+                                "the backup's location has not responded for "
+                                        + Durations.format(CALL_TIME_MAX),
+                                e);
+                    }
+                }
+            }
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause();
+            throw new IOException(
+                    cause instanceof IOException ? cause.getMessage() : String.valueOf(cause), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("the node stops");
+        } finally {
+            result.cancel(true);
+        }
+    }
+
+    @Override
+    public void close() {
+        companion.shutdown();
+    }
+
+    private final class Store implements ObjectStore {
+
+        private final Runnable check;
+
+        Store(Runnable check) {
+            this.check = check;
+        }
+
+        private <T> T call(Call<T> call) throws IOException {
+            return await(submit(call), check);
+        }
+
+        private void run(Action action) throws IOException {
+            var _ =
+                    call(store -> {
+                        action.on(store);
+                        return true;
+                    });
+        }
+
+        @Override
+        public Upload create(String path) throws IOException {
+            Upload upload = call(store -> store.create(path));
+            return new Upload() {
+                @Override
+                public void write(byte[] bytes, int offset, int length) throws IOException {
+                    run(_ -> upload.write(bytes, offset, length));
+                }
+
+                @Override
+                public void commit() throws IOException {
+                    run(_ -> upload.commit());
+                }
+
+                /// Does not wait, because the caller may have to release its view. A later upkeep
+                /// removes what a failure here leaves.
+                @Override
+                public void close() throws IOException {
+                    var _ =
+                            submit(_ -> {
+                                upload.close();
+                                return true;
+                            });
+                }
+            };
+        }
+
+        @Override
+        public InputStream open(String path) {
+            throw new UnsupportedOperationException("a node reads no backups");
+        }
+
+        @Override
+        public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
+            run(store -> store.list(folder, after, sink));
+        }
+
+        @Override
+        public void delete(String path) throws IOException {
+            run(store -> store.delete(path));
+        }
+
+        @Override
+        public void discardUploads(String folder, Instant before) throws IOException {
+            run(store -> store.discardUploads(folder, before));
+        }
+
+        @Override
+        public String keyId() throws IOException {
+            return call(ObjectStore::keyId);
+        }
+
+        @Override
+        public void close() {
+            // The target owns the real store.
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package io.lattice.server.backup.shipping;
+
+import com.google.common.base.Ascii;
+
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.BackupMarkOrBuilder;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+
+/// Changes a tenant's backup mark and waits for the result.
+final class Marks {
+
+    private static final int FAILURE_CHARS_MAX = 500;
+
+    private Marks() {}
+
+    /// Changes the mark, and returns it once it is committed and fsynced.
+    ///
+    /// @param change returns the changed mark, or null if the change no longer applies
+    /// @throws CancellationException if the mark was not changed, or that is not known. This node
+    ///     has then usually lost its leadership, so it is no failure of the backup
+    static BackupMark change(
+            HostedTenant tenant, Function<BackupMark.Builder, BackupMark.@Nullable Builder> change)
+            throws InterruptedException {
+        try {
+            return tenant.changeMark(change).get();
+        } catch (ExecutionException e) {
+            CancellationException cancelled = new CancellationException("the mark was not changed");
+            cancelled.initCause(e);
+            throw cancelled;
+        }
+    }
+
+    /// Returns whether two marks end with the same segment.
+    static boolean haveSameEnd(BackupMarkOrBuilder one, BackupMarkOrBuilder other) {
+        return one.getHeld() == other.getHeld()
+                && one.getSequence() == other.getSequence()
+                && one.getTimeline().equals(other.getTimeline());
+    }
+
+    /// Returns the text that a mark keeps of a failure.
+    static String describe(Exception failure) {
+        String text = failure instanceof IOException ? failure.getMessage() : null;
+        return Ascii.truncate(text == null ? failure.toString() : text, FAILURE_CHARS_MAX, "...");
+    }
+}

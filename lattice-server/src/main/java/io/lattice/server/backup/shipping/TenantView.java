@@ -1,0 +1,51 @@
+package io.lattice.server.backup.shipping;
+
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
+
+import java.util.concurrent.CancellationException;
+
+/// One state of a tenant, from which a segment and perhaps a base are written.
+///
+/// @param store the store that the view belongs to; it cannot be replaced until the view is closed
+record TenantView(HostedTenant tenant, StateStore store, ReadView view) implements AutoCloseable {
+
+    /// Takes a view of the latest state.
+    static TenantView of(HostedTenant tenant) {
+        StateStore store = tenant.group().store();
+        return new TenantView(tenant, store, store.view());
+    }
+
+    /// Returns a second reference to the same state, which has to be closed too.
+    TenantView share() {
+        if (!view.tryAcquire()) {
+            throw new IllegalStateException("the view is closed");
+        }
+        return this;
+    }
+
+    Keyspace state() {
+        return view.keyspaces().get(tenant.tenant().keyspace());
+    }
+
+    TimelineId timeline() {
+        return new TimelineId(tenant.tenant().name(), state().backup().getTimeline());
+    }
+
+    /// Checks that the view may stay open.
+    ///
+    /// @throws CancellationException if the node stops, or its store is being replaced
+    void check() {
+        if (Thread.currentThread().isInterrupted() || !tenant.group().isCurrent(store)) {
+            throw new CancellationException("the store is closing");
+        }
+    }
+
+    @Override
+    public void close() {
+        view.close();
+    }
+}

@@ -1,0 +1,102 @@
+package io.lattice.server.backup.shipping;
+
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.BackupMarkOrBuilder;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.ObjectStore;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+
+/// Compares a tenant's stored objects with its backup mark, and deletes those that have expired.
+/// Without the comparison, a backup would go on adding segments to a location that was emptied or
+/// changed, and nothing could be restored from it.
+final class Upkeep {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
+
+    /// An unfinished upload of this age belongs to a former leader.
+    private static final Duration UPLOAD_AGE_MAX = Duration.ofHours(1);
+
+    private Upkeep() {}
+
+    /// Asks for a base or for another timeline if the stored objects need that.
+    static void check(ObjectStore store, HostedTenant tenant)
+            throws IOException, InterruptedException {
+        var _ = checked(store, tenant);
+    }
+
+    /// Checks the objects, and then deletes those that the retention does not need.
+    static void checkAndPrune(ObjectStore store, HostedTenant tenant, Duration retention)
+            throws IOException, InterruptedException {
+        Timeline timeline = checked(store, tenant);
+        if (timeline == null) {
+            return;
+        }
+        Instant now = Instant.now();
+        for (ObjectName expired : timeline.expired(now.minus(retention).getEpochSecond())) {
+            store.delete(timeline.id().path(expired));
+        }
+        store.discardUploads(timeline.id().toString(), now.minus(UPLOAD_AGE_MAX));
+    }
+
+    /// Returns the tenant's timeline if it is as the mark says, or else null.
+    private static @Nullable Timeline checked(ObjectStore store, HostedTenant tenant)
+            throws IOException, InterruptedException {
+        BackupMark before = tenant.state().backup();
+        if (before.getTimeline().isEmpty()) {
+            return null;
+        }
+        Timeline timeline =
+                Timeline.list(store, new TimelineId(tenant.tenant().name(), before.getTimeline()));
+        if (isAhead(timeline, tenant.state().backup())) {
+            LOG.warn(
+                    "timeline {} has segments that this cluster does not know: its data may be an old copy. The backup continues in a new timeline",
+                    timeline.id());
+            var _ =
+                    Marks.change(
+                            tenant, mark -> isAhead(timeline, mark) ? withoutTimeline(mark) : null);
+            return null;
+        }
+        if (!HostedTenant.isRestorable(before)) {
+            return null;
+        }
+        if (timeline.restorable().stream()
+                .noneMatch(name -> name.sequence() >= before.getSequence())) {
+            LOG.warn(
+                    "timeline {} lacks objects that were written to it: a new base follows",
+                    timeline.id());
+            var _ = Marks.change(tenant, mark -> mark.setChainStart(mark.getSequence() + 1));
+            return null;
+        }
+        if (!store.keyId().equals(before.getBase().getKeyId())
+                && before.getRequestedBase() <= before.getBase().getSequence()) {
+            var _ = Marks.change(tenant, mark -> mark.setRequestedBase(mark.getSequence() + 1));
+        }
+        return timeline;
+    }
+
+    /// Returns whether another cluster, or this one before its disks were put back, has written more
+    /// than the one segment that may be stored but not marked.
+    private static boolean isAhead(Timeline timeline, BackupMarkOrBuilder mark) {
+        return timeline.id().id().equals(mark.getTimeline())
+                && !timeline.objects().isEmpty()
+                && timeline.objects().last().sequence() > mark.getSequence() + 1;
+    }
+
+    private static BackupMark.Builder withoutTimeline(BackupMark.Builder mark) {
+        return BackupMark.newBuilder()
+                .setRequests(mark.getRequests())
+                .setServedRequests(mark.getServedRequests())
+                .setGaps(mark.getGaps())
+                .setGapSecond(mark.getGapSecond());
+    }
+}
