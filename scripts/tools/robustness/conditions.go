@@ -11,6 +11,7 @@ import (
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
 	"io.lattice/tools/robustness/rogue"
+	"io.lattice/tools/robustness/workload"
 )
 
 // The conditions under which a cluster may live.
@@ -25,6 +26,7 @@ const (
 	tenants     = "tenants"
 	groups      = "groups"
 	rogueTenant = "rogue-tenant"
+	withBackup  = "backup"
 )
 
 // conditionKinds has the percentage of clusters that get each condition, and whether etcd can have it.
@@ -43,6 +45,7 @@ var conditionKinds = []struct {
 	{tenants, 20, false},
 	{groups, 25, false},
 	{rogueTenant, 25, false},
+	{withBackup, 30, false},
 }
 
 const (
@@ -105,7 +108,7 @@ func newConditions(s settings, random *rand.Rand) conditions {
 	}
 	c.setup = cluster.Setup{
 		Server: s.server, Size: []int{3, 3, 5}[random.IntN(3)],
-		TLS: c.has(withTLS), SmallHeap: c.has(smallHeap), LongLog: c.has(longLog),
+		TLS: c.has(withTLS), SmallHeap: c.has(smallHeap), LongLog: c.has(longLog), Backup: c.has(withBackup),
 	}
 	if c.has(resizing) {
 		c.setup.Size, c.setup.Spares = []int{1, 1, 2}[random.IntN(3)], roundsPerCluster
@@ -143,6 +146,9 @@ func (c *conditions) addTenants(random *rand.Rand) {
 	c.checked = len(specs)
 	if c.ballastBytes > 0 {
 		specs = append(specs, cluster.TenantSpec{Name: cluster.BallastTenant, Group: "g1"})
+	}
+	if c.has(withBackup) {
+		specs = append(specs, cluster.TenantSpec{Name: workload.SweeperTenant, Group: "g1"})
 	}
 	if c.has(rogueTenant) {
 		specs = append(specs, rogue.Spec(random))

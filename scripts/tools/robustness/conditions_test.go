@@ -75,16 +75,18 @@ func TestANamedFaultGetsClustersThatAllowIt(t *testing.T) {
 
 func TestWrongOptionsAreRefused(t *testing.T) {
 	for options, message := range map[string]string{
-		"--with fog":                   `unknown condition "fog"`,
-		"--etcd --with groups":         `unknown condition "groups"`,
-		"--with tls --without tls":     "--without names the condition tls",
-		"--with users,resizing":        "no cluster fits",
-		"--nodes 1 --faults lost-disk": "no cluster fits",
-		"--nodes 4":                    "--nodes is 4",
-		"--kill-at noon":               `unknown step "noon"`,
-		"--kill-side left":             `unknown side "left"`,
-		"--join guest":                 `unknown role "guest"`,
-		"--abuses noise":               `unknown abuse "noise"`,
+		"--with fog":                              `unknown condition "fog"`,
+		"--etcd --with groups":                    `unknown condition "groups"`,
+		"--etcd --with backup":                    `unknown condition "backup"`,
+		"--without backup --faults backup-outage": "no cluster fits",
+		"--with tls --without tls":                "--without names the condition tls",
+		"--with users,resizing":                   "no cluster fits",
+		"--nodes 1 --faults lost-disk":            "no cluster fits",
+		"--nodes 4":                               "--nodes is 4",
+		"--kill-at noon":                          `unknown step "noon"`,
+		"--kill-side left":                        `unknown side "left"`,
+		"--join guest":                            `unknown role "guest"`,
+		"--abuses noise":                          `unknown abuse "noise"`,
 	} {
 		_, err := parse(strings.Fields("--program lattice " + options))
 		if err == nil || !strings.Contains(err.Error(), message) {

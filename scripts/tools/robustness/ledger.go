@@ -23,6 +23,8 @@ type ledger struct {
 	// leases has the last round's calls about leases.
 	leases      []history.LeaseCall
 	compactions []history.Compaction
+	// rights are the users and roles that the nodes had when they were last compared.
+	rights []string
 }
 
 func newLedger(tenant *cluster.Tenant) *ledger {
@@ -44,6 +46,25 @@ func (l *ledger) follow(nodes []*cluster.Node) {
 			l.followers[node] = workload.Follow(l.recorder, l.tenant, node, l.log.Last())
 		}
 	}
+}
+
+// followed returns all that the followers have been told.
+func (l *ledger) followed() []history.Watch {
+	var watches []history.Watch
+	for _, follower := range l.followers {
+		watches = append(watches, follower.Watches()...)
+	}
+	return watches
+}
+
+// compare checks that all nodes store what the log ends with, and returns the first node's content.
+func (l *ledger) compare(ctx context.Context) (history.Content, []check.Violation) {
+	contents, err := l.tenant.ReadAll(ctx, l.log.Last())
+	if err != nil {
+		return history.Content{}, []check.Violation{{Promise: "replicas are equal", Text: err.Error()}}
+	}
+	l.rights = contents[0].Rights
+	return contents[0], check.Replicas(l.log, l.log.Last(), contents)
 }
 
 // account is one tenant's part of a round.
@@ -99,9 +120,7 @@ func (a *account) close() error {
 	a.clients.Stop()
 	err := a.clients.Close()
 	a.seen, a.permits = a.recorder.Take(), a.recorder.Permits()
-	for _, follower := range a.followers {
-		a.seen.Watches = append(a.seen.Watches, follower.Watches()...)
-	}
+	a.seen.Watches = append(a.seen.Watches, a.followed()...)
 	return err
 }
 
@@ -110,11 +129,8 @@ func (a *account) examine(ctx context.Context) []check.Violation {
 	calls, watches := a.seen.Calls, a.seen.Watches
 	all := check.Extend(a.log, a.reached, watches)
 	add := func(found []check.Violation) { all = append(all, found...) }
-	contents, err := a.tenant.ReadAll(ctx, a.log.Last())
-	if err != nil {
-		return append(all, check.Violation{Promise: "replicas are equal", Text: err.Error()})
-	}
-	add(check.Replicas(a.log, a.log.Last(), contents))
+	_, found := a.compare(ctx)
+	add(found)
 
 	seen := check.NewSightings(calls, watches)
 	owners, found := check.Answers(a.log, calls)

@@ -12,6 +12,7 @@ import (
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/rogue"
 	"io.lattice/tools/robustness/wire"
+	"io.lattice/tools/robustness/workload"
 )
 
 // roundsPerCluster is how many rounds a cluster lives, so that it gets a history. The first of their
@@ -28,6 +29,8 @@ type life struct {
 	// ballast is nil if the cluster has none.
 	ballast *cluster.Ballast
 	ledgers []*ledger
+	// sweeper is the ledger of workload.SweeperTenant, or nil if the cluster has no backup.
+	sweeper *ledger
 }
 
 // play runs all rounds. A cluster in which a promise was broken is left, with its files.
@@ -92,6 +95,9 @@ func begin(s settings, seed uint64) (l *life, err error) {
 	}
 	for _, tenant := range l.cluster.Tenants[:l.conditions.checked] {
 		l.ledgers = append(l.ledgers, newLedger(tenant))
+	}
+	if l.conditions.has(withBackup) {
+		l.sweeper = newLedger(l.cluster.Tenant(workload.SweeperTenant))
 	}
 	return l, nil
 }

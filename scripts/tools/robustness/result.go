@@ -33,7 +33,9 @@ type result struct {
 	abuses []string
 	took   time.Duration
 	// recovery is how long it took from the end of all faults until every node served.
-	recovery   time.Duration
+	recovery time.Duration
+	// restore is nil unless the round has ended with a disaster and a correct restore.
+	restore    *restore
 	accounts   []*account
 	violations []check.Violation
 }
@@ -97,6 +99,9 @@ func (r *result) String() string {
 	answered, open := r.fates()
 	text := fmt.Sprintf("seed %d, %d nodes, %.0f s (%.1f until all served again): %d calls answered, %d open; %s",
 		r.seed, r.nodes, r.took.Seconds(), r.recovery.Seconds(), answered, open, strings.Join(r.faults(), "; "))
+	if r.restore != nil {
+		text += "\n  disaster: " + r.restore.String()
+	}
 	for i, violation := range r.violations {
 		if i == shownMax {
 			text += fmt.Sprintf("\n  and %d more", len(r.violations)-i)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"io.lattice/tools/robustness/check"
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
 	"io.lattice/tools/robustness/resize"
@@ -53,6 +54,9 @@ func (l *life) play(s settings, seed uint64) *result {
 	}
 	if err == nil {
 		r.examine(ctx)
+	}
+	if err == nil && len(r.violations) == 0 && r.conditions.has(withBackup) {
+		err = r.strike(ctx)
 	}
 	// The end of a node explains most other failures, so it is reported whatever else has happened.
 	if !is[*cluster.EndedError](err) {
@@ -120,6 +124,12 @@ func (r *round) load(ctx context.Context) error {
 		}
 		r.accounts = append(r.accounts, a)
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	sweep := r.startSweep(ctx)
+	defer func() {
+		cancel()
+		<-sweep.ended
+	}()
 	healed, err := r.disturb(ctx)
 	if err == nil && circumstances.Leaving != nil {
 		err = r.cluster.Forget(circumstances.Leaving)
@@ -129,6 +139,9 @@ func (r *round) load(ctx context.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	if <-sweep.ended; sweep.err != nil {
+		return sweep.err
 	}
 	for _, a := range r.accounts {
 		if err := a.clients.AwaitUpkeep(); err != nil {
@@ -198,23 +211,39 @@ type task struct {
 	err     error
 }
 
-func (r *round) startChange(ctx context.Context) *task {
+func startTask(work func() error) *task {
 	t := &task{ended: make(chan struct{})}
 	go func() {
-		defer func() {
-			t.endedAt = time.Now()
-			close(t.ended)
-		}()
-		if r.change != nil {
-			limit := cluster.Patience + r.conditions.transferTime()
-			ctx, cancel := context.WithTimeout(ctx, limit)
-			defer cancel()
-			if t.err = r.change.Run(ctx); t.err != nil && ctx.Err() != nil {
-				t.err = fmt.Errorf("the membership change hasn't ended within %v: %w", limit, t.err)
-			}
-		}
+		defer close(t.ended)
+		t.err = work()
+		t.endedAt = time.Now()
 	}()
 	return t
+}
+
+func (r *round) startChange(ctx context.Context) *task {
+	return startTask(func() error {
+		if r.change == nil {
+			return nil
+		}
+		limit := cluster.Patience + r.conditions.transferTime()
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		err := r.change.Run(ctx)
+		if err != nil && ctx.Err() != nil {
+			return fmt.Errorf("the membership change hasn't ended within %v: %w", limit, err)
+		}
+		return err
+	})
+}
+
+func (r *round) startSweep(ctx context.Context) *task {
+	return startTask(func() error {
+		if r.sweeper == nil {
+			return nil
+		}
+		return workload.Sweep(ctx, r.sweeper.recorder, r.sweeper.tenant, r.staying, r.sweeper.log, r.random(5))
+	})
 }
 
 // stalledError reports a tenant that gets no write acknowledged although the faults have ended.
@@ -288,14 +317,23 @@ func (r *round) recover(ctx context.Context, healed time.Time) error {
 	return nil
 }
 
+// report records the violations of one tenant.
+func (r *round) report(tenant *cluster.Tenant, found []check.Violation) {
+	for _, violation := range found {
+		if len(r.cluster.Tenants) > 1 {
+			violation.Text = fmt.Sprintf("tenant %s: %s", tenant.Name, violation.Text)
+		}
+		r.violations = append(r.violations, violation)
+	}
+}
+
 func (r *round) examine(ctx context.Context) {
 	for _, a := range r.accounts {
-		for _, violation := range a.examine(ctx) {
-			if len(r.accounts) > 1 {
-				violation.Text = fmt.Sprintf("tenant %s: %s", a.tenant.Name, violation.Text)
-			}
-			r.violations = append(r.violations, violation)
-		}
+		r.report(a.tenant, a.examine(ctx))
+	}
+	if r.sweeper != nil {
+		_, found := r.sweeper.compare(ctx)
+		r.report(r.sweeper.tenant, found)
 	}
 	if r.ballast != nil {
 		if err := r.ballast.Verify(ctx); err != nil {

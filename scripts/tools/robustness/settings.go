@@ -124,7 +124,7 @@ func (s *settings) setFaults(list string) error {
 		return nil
 	}
 	s.faults = words(list)
-	return known("fault", fault.Names(cluster.Setup{Server: s.server, Size: 3}), s.faults...)
+	return known("fault", fault.Names(cluster.Setup{Server: s.server, Size: 3, Backup: true}), s.faults...)
 }
 
 func (s *settings) setResizing(join, killAt, side string) error {

@@ -42,6 +42,9 @@ type total struct {
 	violations int
 	// recovery is the longest.
 	recovery time.Duration
+	// disasters counts the rounds with a restore, and restores is their sum.
+	disasters int
+	restores  restore
 
 	sizes, conditions, faults, changes, kills, abuses tally
 }
@@ -75,6 +78,10 @@ func (t *total) add(r *result, c conditions) {
 		t.kills.add(r.resize.Kills()...)
 	}
 	t.abuses.add(r.abuses...)
+	if r.restore != nil {
+		t.disasters++
+		t.restores.add(*r.restore)
+	}
 }
 
 func (t *total) String() string {
@@ -84,6 +91,9 @@ func (t *total) String() string {
 	}
 	if len(t.abuses) > 0 {
 		text += fmt.Sprintf("abuses: %v\n", t.abuses)
+	}
+	if t.disasters > 0 {
+		text += fmt.Sprintf("disasters %d: %v\n", t.disasters, t.restores)
 	}
 	return text + fmt.Sprintf("%s: rounds %d in %.0f s, calls %d, watches %d, faults %d (%v), served again after %.1f s at the latest, violations %d",
 		t.product, t.rounds, time.Since(t.began).Seconds(), t.calls, t.watches, t.faults.sum(), t.faults, t.recovery.Seconds(), t.violations)

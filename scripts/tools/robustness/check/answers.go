@@ -87,10 +87,15 @@ func sameAnswer(a, b history.Answer) bool {
 
 type events []history.Event
 
+const eventsShownMax = 100
+
 func (e events) String() string {
 	text := ""
-	for _, event := range e {
+	for _, event := range e[:min(len(e), eventsShownMax)] {
 		text += "[" + event.String() + "]"
+	}
+	if len(e) > eventsShownMax {
+		text += fmt.Sprintf(" and %d more", len(e)-eventsShownMax)
 	}
 	return text
 }

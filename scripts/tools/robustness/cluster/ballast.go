@@ -23,10 +23,11 @@ const (
 // its own in the default tenant's group, so that no history has to carry it.
 type Ballast struct {
 	Bytes int64
+	// Revision is that of the last write.
+	Revision int64
 
-	tenant   *Tenant
-	revision int64
-	hash     uint32
+	tenant *Tenant
+	hash   uint32
 }
 
 // LoadBallast writes the ballast to a cluster that is ready.
@@ -47,12 +48,12 @@ func (c *Cluster) LoadBallast(ctx context.Context, bytes int64) (*Ballast, error
 	writers.Wait()
 	err := errors.Join(errs...)
 	if err == nil {
-		b.revision, err = b.tenant.AwaitReady(ctx)
+		b.Revision, err = b.tenant.AwaitReady(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the ballast can't be written: %w", err)
 	}
-	hash, err := b.tenant.Probe(first).HashKV(ctx, first.Endpoint(), b.revision)
+	hash, err := b.tenant.Probe(first).HashKV(ctx, first.Endpoint(), b.Revision)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +103,7 @@ func (b *Ballast) Verify(ctx context.Context) error {
 		if missing != 0 {
 			return fmt.Errorf("%s lacks %d of the ballast's %d keys", node.Name, missing, b.keys())
 		}
-		hash, err := b.tenant.Probe(node).HashKV(ctx, node.Endpoint(), b.revision)
+		hash, err := b.tenant.Probe(node).HashKV(ctx, node.Endpoint(), b.Revision)
 		if err != nil {
 			return fmt.Errorf("the ballast of %s can't be hashed: %w", node.Name, err)
 		}

@@ -64,6 +64,8 @@ type Setup struct {
 	// LongLog keeps the server's default length of the log, so that nodes mostly catch up from it.
 	// Otherwise a node needs a snapshot after a short absence.
 	LongLog bool
+	// Backup makes the nodes write a continuous backup to BackupDir.
+	Backup bool
 }
 
 // Cluster is a number of nodes. Goroutines that start or stop nodes at the same time, or change their

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 )
@@ -62,7 +64,10 @@ metrics_bind = "%s:%d"
 json_logs = false
 slow_request_ms = 0
 `, node.Name, node.peerAddress(), node.Endpoint(), membersAndTenants(node, c), node.Address(), security,
-		filepath.Join(node.Disk.Data, "data"), filepath.Join(node.Disk.Data, "wal"), logLength, node.Host, metricsPort)
+		l.dataDir(node), filepath.Join(node.Disk.Data, "wal"), logLength, node.Host, metricsPort)
+	if c.Backup {
+		text += fmt.Sprintf("\n[backup]\nto = %q\ninterval = %q\n", c.BackupDir(), BackupInterval)
+	}
 	return os.WriteFile(l.config(node), []byte(text), 0o644)
 }
 
@@ -91,14 +96,28 @@ func membersAndTenants(node *Node, c *Cluster) string {
 
 func (l Lattice) config(node *Node) string { return filepath.Join(node.Dir, "lattice.toml") }
 
-// Command runs a node as the distribution does. What its processes cost is their start, so they compile little.
-func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []string) {
+func (l Lattice) dataDir(node *Node) string { return filepath.Join(node.Disk.Data, "data") }
+
+// javaOptions are for all of a cluster's processes. What they cost is their start, so they compile little.
+func javaOptions(c *Cluster) string {
 	heap := "-Xmx400m -XX:+UseSerialGC"
 	if c.SmallHeap {
 		// What fits into a heap depends on the collector, so these nodes keep the distribution's.
 		heap = "-Xmx128m"
 	}
-	options := "-Xms64m " + heap + " -XX:TieredStopAtLevel=1 " + os.Getenv("LATTICE_JAVA_OPTS")
+	return "-Xms64m " + heap + " -XX:TieredStopAtLevel=1 " + os.Getenv("LATTICE_JAVA_OPTS")
+}
+
+// tool prepares one of the program's other commands.
+func (l Lattice) tool(ctx context.Context, c *Cluster, arguments ...string) *exec.Cmd {
+	command := exec.CommandContext(ctx, l.Launcher, arguments...)
+	command.Env = append(os.Environ(), "LATTICE_JAVA_OPTS="+javaOptions(c))
+	return command
+}
+
+// Command runs a node as the distribution does.
+func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []string) {
+	options := javaOptions(c)
 	if node.newer {
 		// A distribution reads only its own variable, and the plain JVM of the tests only Java's.
 		// A class cache would supply the original class.

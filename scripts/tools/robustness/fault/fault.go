@@ -66,6 +66,8 @@ func canExchange(setup cluster.Setup) bool { return dispensable(setup) && setup.
 
 func canUpgrade(setup cluster.Setup) bool { return setup.Spares == 0 && setup.Server.Upgrades() }
 
+func hasBackup(setup cluster.Setup) bool { return setup.Backup }
+
 var kinds = []faultKind{
 	{"kill", 2, newKill, always, false},
 	{"pause", 4, newPause, always, false},
@@ -83,6 +85,7 @@ var kinds = []faultKind{
 	{"lost-disk", 1, newLostDisk, canLoseDisk, true},
 	{"exchange", 1, newExchange, canExchange, true},
 	{"upgrade", 2, newUpgrade, canUpgrade, true},
+	{"backup-outage", 4, newBackupOutage, hasBackup, false},
 }
 
 // Names of the kinds that can befall a cluster.

@@ -67,6 +67,14 @@ func (l *Log) Append(events []history.Event) error {
 	return nil
 }
 
+// Truncate drops the changes after a revision that the log has.
+func (l *Log) Truncate(revision int64) {
+	l.changes = l.changes[:revision-l.First]
+	for key, records := range l.records {
+		l.records[key] = slices.DeleteFunc(records, func(r record) bool { return r.from > revision })
+	}
+}
+
 // Last is the newest revision.
 func (l *Log) Last() int64 { return l.First + int64(len(l.changes)) }
 

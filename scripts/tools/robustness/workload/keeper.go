@@ -19,7 +19,9 @@ const (
 	keepPauseMax = 2 * time.Second
 	// compactBehind is how much history a compaction leaves at most.
 	compactBehind = 100
-	snapshotLimit = 10 * time.Second
+	// compactBehindBackup is the same with a backup. It is so little that the backup mostly lacks what is compacted.
+	compactBehindBackup = 5
+	snapshotLimit       = 10 * time.Second
 )
 
 // keeper does what an operator does now and then: it compacts, defragments, saves snapshots and moves the leader.
@@ -95,7 +97,11 @@ func (k *keeper) prove() error {
 
 // compact drops only what some watch of everything has been told of already, so that the log stays whole.
 func (k *keeper) compact(ctx context.Context, node *cluster.Node) error {
-	revision := k.recorder.Followed() - k.random.Int64N(compactBehind)
+	behind := int64(compactBehind)
+	if k.tenant.Cluster.Backup {
+		behind = compactBehindBackup
+	}
+	revision := k.recorder.Followed() - k.random.Int64N(behind)
 	if revision <= k.recorder.Compacted() {
 		return nil
 	}

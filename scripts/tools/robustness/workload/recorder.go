@@ -111,6 +111,14 @@ func (r *Recorder) Compacted() int64 {
 	return r.compacted
 }
 
+// Rewind says that the tenant was restored at a revision and with a compact revision. It drops what
+// has been seen since the last Take.
+func (r *Recorder) Rewind(revision, compacted int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.seen, r.newest, r.followed, r.compacted = Seen{}, revision, revision, compacted
+}
+
 func (r *Recorder) addPermit(change history.Permit) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

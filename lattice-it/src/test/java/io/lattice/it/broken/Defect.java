@@ -69,7 +69,21 @@ enum Defect {
                     "GroupMember.askWhetherGone",
                     "goneIfPromoted"),
             new Detour(
-                    "io.lattice.server.node.HostedGroups", "RaftHost.release", "deleteIfPromoted"));
+                    "io.lattice.server.node.HostedGroups", "RaftHost.release", "deleteIfPromoted")),
+
+    /// The compactor drops history that the backup still holds.
+    UNHELD_COMPACTION(
+            new Detour(
+                    "io.lattice.statemachine.mvcc.StoreMetadata",
+                    "Keyspace.releasedRevision",
+                    "ignoreHold")),
+
+    /// A large deletion that is already compacted leaves no history, although the backup holds it.
+    UNHELD_SWEEP(
+            new Detour(
+                    "io.lattice.statemachine.mvcc.SweepStep",
+                    "Keyspace.releasedRevision",
+                    "ignoreHold"));
 
     private final List<Detour> detours;
 

@@ -1,6 +1,7 @@
 package io.lattice.it.broken;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.peer.LeaveReply;
@@ -9,10 +10,12 @@ import io.lattice.raft.RaftHost;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.WriteTxn;
 import io.lattice.statemachine.raft.ApplyListener;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.txn.Outcome;
+
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.channels.FileChannel;
@@ -153,5 +156,9 @@ public final class Replacements {
         for (Path folder : host.leave(member)) {
             FileTrees.delete(folder);
         }
+    }
+
+    public static long ignoreHold(Keyspace keyspace) {
+        return keyspace.compactRevision();
     }
 }

@@ -6,15 +6,18 @@ import io.lattice.it.Launcher;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.cluster.Tools;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /// A few rounds of `scripts/robustness`, with other faults each day. Its command plays them again.
 @Tag("faults")
@@ -25,7 +28,7 @@ class RobustnessTest {
     private static final int SEEDS_PER_DAY = 10;
 
     /// After this no further round begins.
-    private static final String ENOUGH = "100s";
+    private static final String ENOUGH = "75s";
 
     /// Conditions that take too much time or processor capacity from the tests that run alongside.
     private static final String HEAVY = "large-store,slow-links,small-heap,rogue-tenant";
@@ -34,6 +37,15 @@ class RobustnessTest {
 
     @Test
     void clientsSeeEveryPromiseKeptWhateverBefallsTheCluster() throws IOException {
+        play(ROUNDS, "--without=" + HEAVY + ",backup");
+    }
+
+    @Test
+    void theBackupRestoresAClusterThatHasLostEveryDisk() throws IOException {
+        play(1, "--with=backup", "--without=" + HEAVY + ",resizing", "--nodes=3");
+    }
+
+    private static void play(int rounds, String... options) throws IOException {
         Path directory = ServerFolder.of("robustness");
         Path program = directory.resolve("lattice/bin/lattice");
         Files.createDirectories(program.getParent());
@@ -41,15 +53,16 @@ class RobustnessTest {
         long seed = SEEDS_PER_DAY * LocalDate.now(ZoneOffset.UTC).toEpochDay();
 
         List<String> command =
-                List.of(
-                        "env",
-                        "LATTICE_DIST=" + directory.resolve("lattice"),
-                        Tools.root().resolve("scripts/robustness").toString(),
-                        "--rounds=" + ROUNDS,
-                        "--seed=" + seed,
-                        "--within=" + ENOUGH,
-                        "--without=" + HEAVY,
-                        "--dir=" + directory);
+                new ArrayList<>(
+                        List.of(
+                                "env",
+                                "LATTICE_DIST=" + directory.resolve("lattice"),
+                                Tools.root().resolve("scripts/robustness").toString(),
+                                "--rounds=" + rounds,
+                                "--seed=" + seed,
+                                "--within=" + ENOUGH,
+                                "--dir=" + directory));
+        command.addAll(List.of(options));
 
         Command.Result played = Command.run(LIMIT, command);
 
