@@ -25,6 +25,7 @@ public final class BackupCommands {
                         .addSubcommand(new BackupPruneCommand(environment))
                         .addSubcommand(new BackupRestoreCommand(environment))
                         .addSubcommand(new BackupFollowCommand(environment)),
+                new CommandLine(new UndoCommand(environment)),
                 new CommandLine(new Tenants())
                         .addSubcommand(new TenantPromoteCommand(environment)));
     }

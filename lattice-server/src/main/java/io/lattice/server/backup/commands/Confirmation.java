@@ -5,6 +5,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 import java.io.BufferedReader;
+import java.io.Console;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
@@ -22,6 +23,16 @@ final class Confirmation {
             names = {"--yes", "-y"},
             description = "Do not ask before changing anything.")
     private boolean yes;
+
+    /// Asks like [#require], but takes no answer from a pipe or a file.
+    void requireAtTerminal(String question) throws IOException {
+        Console console = System.console();
+        if (!yes && (console == null || !console.isTerminal())) {
+            throw new IOException(
+                    "nothing was changed: found no terminal to ask at; allowed a terminal, or the option --yes");
+        }
+        require(question);
+    }
 
     /// Asks a question on the standard input, unless `--yes` is given.
     ///

@@ -1,0 +1,123 @@
+package io.lattice.server.backup.undo;
+
+import io.lattice.server.backup.restore.Progress;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/// What an undo will do to each key. [#write] does exactly that, or leaves the key alone.
+public final class Plan implements AutoCloseable {
+    /// How many keys of each kind a summary names.
+    private static final int EXAMPLES_MAX = 5;
+
+    private final EtcdClient cluster;
+    private final String title;
+    private final StepFile steps;
+
+    /// What became of the writes.
+    private final StepFile result;
+
+    Plan(EtcdClient cluster, String title, StepFile steps, Path workDirectory) throws IOException {
+        this.cluster = cluster;
+        this.title = title;
+        this.steps = steps;
+        this.result = new StepFile(workDirectory);
+    }
+
+    /// Returns the number of keys to write.
+    public long writes() {
+        return steps.count(Verdict::isWrite);
+    }
+
+    /// Prints every key that is not back yet, each with what is to happen to it.
+    public void list(PrintWriter out) throws IOException, InterruptedException {
+        list(steps.read(verdict -> verdict != Verdict.ALREADY_BACK), out);
+    }
+
+    private static void list(Sequence<Step> listed, PrintWriter out)
+            throws IOException, InterruptedException {
+        for (Step step = listed.next(); step != null; step = listed.next()) {
+            out.printf("%-10s %s%n", step.verdict().label(), KeyText.of(step.key()));
+        }
+    }
+
+    /// Prints how many keys of each kind there are, and the first of them.
+    public void summarize(PrintWriter out) throws IOException, InterruptedException {
+        Map<Verdict, List<String>> examples = new EnumMap<>(Verdict.class);
+        boolean deletesObjects = false;
+        Sequence<Step> all = steps.read(_ -> true);
+        for (Step step = all.next(); step != null; step = all.next()) {
+            List<String> keys = examples.computeIfAbsent(step.verdict(), _ -> new ArrayList<>());
+            if (keys.size() < EXAMPLES_MAX && step.verdict() != Verdict.ALREADY_BACK) {
+                keys.add(KeyText.of(step.key()));
+            }
+            deletesObjects |=
+                    step.verdict() == Verdict.DELETE && KubernetesKeys.isObject(step.key());
+        }
+        out.println("lattice: " + title);
+        examples.forEach((verdict, keys) -> {
+            long count = steps.count(verdict::equals);
+            out.println("  %s: %d".formatted(verdict.description(), count));
+            keys.forEach(key -> out.println("      " + key));
+            if (!keys.isEmpty() && count > keys.size()) {
+                out.println("      and %d more".formatted(count - keys.size()));
+            }
+        });
+        if (examples.isEmpty()) {
+            out.println("  no key is concerned");
+        }
+        if (deletesObjects) {
+            out.println(
+                    "lattice: warning: this deletes objects of Kubernetes without running their"
+                            + " finalizers, so volumes and load balancers may be left behind");
+        }
+    }
+
+    /// Writes the plan. That is not atomic.
+    public void write(Progress progress) throws IOException, InterruptedException {
+        progress.begin("writing", writes());
+        try {
+            new Batches<>(new PlanWriter(cluster, result, progress))
+                    .sendAll(steps.read(Verdict::isWrite));
+        } catch (EtcdException e) {
+            throw new IOException(
+                    "stopped after %d of %d keys; remove the cause and run the undo again: %s"
+                            .formatted(result.count(_ -> true), writes(), e.getMessage()),
+                    e);
+        }
+    }
+
+    /// Prints what [#write] has done, with every key that could not go back.
+    ///
+    /// @return whether there is no such key
+    public boolean report(PrintWriter out) throws IOException, InterruptedException {
+        list(steps.read(Verdict::isMiss), out);
+        list(result.read(Verdict::isMiss), out);
+        out.println(
+                "lattice: keys written: %d, already back: %d, left alone: %d"
+                        .formatted(
+                                result.count(Verdict::isWrite),
+                                total(Verdict.ALREADY_BACK::equals),
+                                total(Verdict::isMiss) + total(Verdict.HEARTBEAT::equals)));
+        return total(Verdict::isMiss) == 0;
+    }
+
+    private long total(Predicate<Verdict> wanted) {
+        return steps.count(wanted) + result.count(wanted);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (steps) {
+            result.close();
+        }
+    }
+}

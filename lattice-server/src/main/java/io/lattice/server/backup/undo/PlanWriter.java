@@ -1,0 +1,135 @@
+package io.lattice.server.backup.undo;
+
+import com.google.protobuf.ByteString;
+
+import io.lattice.proto.etcdserverpb.Compare;
+import io.lattice.proto.etcdserverpb.Compare.CompareResult;
+import io.lattice.proto.etcdserverpb.Compare.CompareTarget;
+import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
+import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.etcdserverpb.RequestOp;
+import io.lattice.proto.etcdserverpb.TxnRequest;
+import io.lattice.proto.etcdserverpb.TxnResponse;
+import io.lattice.server.backup.restore.Progress;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
+import io.lattice.statemachine.txn.Refusal;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Sends the writes of a plan, and records what became of each.
+///
+/// Each write is a nested transaction with its own guard, so a conflict affects only its key. A write
+/// that is sent again fails its guard. The key is then read, and counts as done if it has the wanted
+/// state.
+final class PlanWriter implements Batches.Sender<Step> {
+    /// About what a guarded write adds to a request, apart from its key and its value.
+    private static final int WRITE_BYTES = 48;
+
+    private final EtcdClient cluster;
+    private final Leases leases;
+    private final StepFile result;
+    private final Progress progress;
+
+    PlanWriter(EtcdClient cluster, StepFile result, Progress progress) {
+        this.cluster = cluster;
+        this.leases = new Leases(cluster);
+        this.result = result;
+        this.progress = progress;
+    }
+
+    @Override
+    public int bytes(Step write) {
+        return 2 * write.key().size() + write.value().size() + WRITE_BYTES;
+    }
+
+    @Override
+    public Batches.Conclusion send(List<Step> batch) throws IOException, InterruptedException {
+        List<Step> settling = new ArrayList<>();
+        List<Step> writes = new ArrayList<>();
+        for (Step write : batch) {
+            if (leases.isKnownToBeGone(write.lease())) {
+                settling.add(write.as(Verdict.LEASE_GONE));
+            } else {
+                writes.add(write);
+            }
+        }
+        List<Boolean> applied = commit(writes);
+        List<Step> failed = new ArrayList<>();
+        for (int i = 0; i < writes.size(); i++) {
+            (applied.get(i) ? settling : failed).add(writes.get(i));
+        }
+        List<ByteString> keys = failed.stream().map(Step::key).toList();
+        History.Found now = new LiveHistory(cluster).find(keys, LiveHistory.NOW);
+        for (Step write : failed) {
+            boolean reached = write.isReachedBy(now.get(write.key()));
+            settling.add(write.as(reached ? Verdict.ALREADY_BACK : Verdict.CONFLICT));
+        }
+        return () -> {
+            for (Step step : settling) {
+                settle(step, step.verdict());
+            }
+        };
+    }
+
+    /// Returns for each write whether its guard held.
+    private List<Boolean> commit(List<Step> writes) throws IOException, InterruptedException {
+        if (writes.isEmpty()) {
+            return List.of();
+        }
+        if (writes.size() == 1) {
+            // Without nesting, a single write fits even the tightest limits.
+            return List.of(cluster.kv(kv -> kv.txn(guarded(writes.getFirst()))).getSucceeded());
+        }
+        TxnRequest.Builder all = TxnRequest.newBuilder();
+        writes.forEach(write -> all.addSuccessBuilder().setRequestTxn(guarded(write)));
+        TxnResponse response = cluster.kv(kv -> kv.txn(all.build()));
+        return response.getResponsesList().stream()
+                .map(nested -> nested.getResponseTxn().getSucceeded())
+                .toList();
+    }
+
+    private static TxnRequest guarded(Step write) {
+        RequestOp.Builder operation = RequestOp.newBuilder();
+        if (write.verdict() == Verdict.DELETE) {
+            operation.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(write.key()));
+        } else {
+            operation.setRequestPut(
+                    PutRequest.newBuilder()
+                            .setKey(write.key())
+                            .setValue(write.value())
+                            .setLease(write.lease()));
+        }
+        return TxnRequest.newBuilder()
+                .addCompare(
+                        Compare.newBuilder()
+                                .setKey(write.key())
+                                .setTarget(CompareTarget.MOD)
+                                .setResult(CompareResult.EQUAL)
+                                .setModRevision(write.guard()))
+                .addSuccess(operation)
+                .build();
+    }
+
+    @Override
+    public void refused(Step write, EtcdException refusal) throws IOException {
+        if (refusal.is(Refusal.LEASE_NOT_FOUND)) {
+            leases.noteGone(write.lease());
+            settle(write, Verdict.LEASE_GONE);
+        } else if (refusal.is(Refusal.PERMISSION_DENIED) && write.lease() != 0) {
+            // Attaching a key to a lease takes the permission to write all keys of that lease.
+            settle(write, Verdict.FOREIGN_LEASE);
+        } else if (refusal.isTooLarge()) {
+            settle(write, Verdict.TOO_LARGE);
+        } else {
+            throw refusal;
+        }
+    }
+
+    private void settle(Step write, Verdict verdict) throws IOException {
+        result.add(write.as(verdict));
+        progress.advance(1);
+    }
+}

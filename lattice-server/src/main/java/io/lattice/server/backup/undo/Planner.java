@@ -1,0 +1,142 @@
+package io.lattice.server.backup.undo;
+
+import com.google.protobuf.ByteString;
+
+import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.server.backup.restore.Progress;
+import io.lattice.server.client.EtcdClient;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+
+/// Compares the past with the present, and adds a step to a plan for each key that is concerned. It
+/// changes nothing in the cluster.
+final class Planner {
+    private static final Comparator<ByteString> KEY_ORDER =
+            ByteString.unsignedLexicographicalComparator();
+
+    /// About what a read adds to a request, apart from its key.
+    private static final int READ_BYTES = 16;
+
+    private final History past;
+    private final LiveHistory present;
+    private final Leases leases;
+    private final Prefix prefix;
+    private final StepFile plan;
+    private final Progress progress;
+
+    Planner(History past, EtcdClient cluster, Prefix prefix, StepFile plan, Progress progress) {
+        this.past = past;
+        this.present = new LiveHistory(cluster);
+        this.leases = new Leases(cluster);
+        this.prefix = prefix;
+        this.plan = plan;
+        this.progress = progress;
+    }
+
+    /// Plans the reversal of one revision. Only the keys that it changed are read.
+    void reverse(long revision) throws IOException, InterruptedException {
+        long total = 0;
+        try (Sequence<ByteString> changed = past.changedBy(prefix, revision)) {
+            while (changed.next() != null) {
+                total++;
+            }
+        }
+        progress.begin("planning", total);
+        try (Sequence<ByteString> changed = past.changedBy(prefix, revision)) {
+            new Batches<>(new Reversal(revision)).sendAll(changed);
+        }
+    }
+
+    /// Plans the return of all keys to their state at a revision.
+    void backTo(long revision) throws IOException, InterruptedException {
+        progress.begin(
+                "planning", past.count(prefix, revision) + present.count(prefix, LiveHistory.NOW));
+        try (Sequence<KeyValue> oldKeys = past.keysAt(prefix, revision);
+                Sequence<KeyValue> liveKeys = present.keysAt(prefix, LiveHistory.NOW)) {
+            KeyValue old = oldKeys.next();
+            KeyValue live = liveKeys.next();
+            while (old != null || live != null) {
+                if (old != null && (live == null || precedes(old, live))) {
+                    bringBack(old.getKey(), old, null);
+                    old = oldKeys.next();
+                } else if (live != null && (old == null || precedes(live, old))) {
+                    bringBack(live.getKey(), null, live);
+                    live = liveKeys.next();
+                } else if (live != null) {
+                    if (!live.equals(old)) {
+                        bringBack(live.getKey(), old, live);
+                    }
+                    old = oldKeys.next();
+                    live = liveKeys.next();
+                    progress.advance(1);
+                }
+                progress.advance(1);
+            }
+        }
+    }
+
+    private static boolean precedes(KeyValue first, KeyValue second) {
+        return KEY_ORDER.compare(first.getKey(), second.getKey()) < 0;
+    }
+
+    private void bringBack(ByteString key, @Nullable KeyValue old, @Nullable KeyValue live)
+            throws IOException, InterruptedException {
+        // A prefix within the heartbeats shows that the user means them.
+        boolean heartbeat =
+                live != null
+                        && KubernetesKeys.isHeartbeat(key)
+                        && !KubernetesKeys.isHeartbeat(prefix.start());
+        add(Step.write(key, old, live), live, heartbeat ? Verdict.HEARTBEAT : null);
+    }
+
+    /// Adds a write to the plan, unless it is needless or impossible.
+    ///
+    /// @param objection the reason to leave the key alone, or null
+    private void add(Step write, @Nullable KeyValue live, @Nullable Verdict objection)
+            throws IOException, InterruptedException {
+        if (write.isReachedBy(live)) {
+            plan.add(write.as(Verdict.ALREADY_BACK));
+        } else if (objection != null) {
+            plan.add(write.as(objection));
+        } else {
+            plan.add(leases.isGone(write.lease()) ? write.as(Verdict.LEASE_GONE) : write);
+        }
+    }
+
+    /// Reads the keys of a revision as they were before it, as it left them, and as they are now.
+    private final class Reversal implements Batches.Sender<ByteString> {
+        private final long revision;
+
+        Reversal(long revision) {
+            this.revision = revision;
+        }
+
+        @Override
+        public int bytes(ByteString key) {
+            return key.size() + READ_BYTES;
+        }
+
+        @Override
+        public Batches.Conclusion send(List<ByteString> keys)
+                throws IOException, InterruptedException {
+            History.Found before = past.find(keys, revision - 1);
+            History.Found after = past.find(keys, revision);
+            History.Found now = present.find(keys, LiveHistory.NOW);
+            return () -> {
+                for (ByteString key : new LinkedHashSet<>(keys)) {
+                    KeyValue live = now.get(key);
+                    boolean untouched = Objects.equals(after.get(key), live);
+                    Step write = Step.write(key, before.get(key), live);
+                    add(write, live, untouched ? null : Verdict.CONFLICT);
+                }
+                progress.advance(keys.size());
+            };
+        }
+    }
+}

@@ -1,0 +1,201 @@
+package io.lattice.server.backup.undo;
+
+import io.lattice.proto.admin.DescribeHistoryRequest;
+import io.lattice.proto.admin.DescribeHistoryResponse;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.backup.restore.Progress;
+import io.lattice.server.backup.restore.Restore;
+import io.lattice.server.backup.restore.ScratchCopy;
+import io.lattice.server.backup.restore.Target;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
+import io.lattice.server.time.Moments;
+import io.lattice.statemachine.keyspace.Revision;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+
+/// Makes the plan of an undo. Old values come from the cluster's history. If that is compacted,
+/// before or during the planning, they come from the backup.
+public final class Undo {
+    private final EtcdClient cluster;
+    private final Prefix prefix;
+    private final Path workDirectory;
+    private final Progress progress;
+
+    /// A backup, which is opened only if it is needed.
+    @FunctionalInterface
+    public interface Backup {
+        Archive open() throws IOException;
+    }
+
+    /// Prepares an undo of the keys with a prefix.
+    ///
+    /// @param workDirectory where the plan is kept
+    public Undo(EtcdClient cluster, Prefix prefix, Path workDirectory, Progress progress) {
+        this.cluster = cluster;
+        this.prefix = prefix;
+        this.workDirectory = workDirectory;
+        this.progress = progress;
+    }
+
+    /// Returns the plan for a goal, and changes nothing in the cluster.
+    ///
+    /// @param timeline the timeline that the goal refers to, or null for the tenant's own
+    /// @throws IOException if neither the history nor the backup has the old values
+    public Plan plan(Goal goal, @Nullable Backup backup, @Nullable String timeline)
+            throws IOException, InterruptedException {
+        long second = goal instanceof Goal.BackToTime time ? time.second() : 0;
+        DescribeHistoryRequest request =
+                DescribeHistoryRequest.newBuilder().setSecond(second).build();
+        DescribeHistoryResponse live = cluster.admin(admin -> admin.describeHistory(request));
+        String tenant = live.getTenant();
+        if (timeline != null && !timeline.equals(live.getTimeline())) {
+            // The cluster's revisions and times say nothing about another timeline.
+            Backup given = require(backup, "--timeline: only the backup has timeline " + timeline);
+            return fromBackup(goal, targetOf(goal), given, live, timeline);
+        }
+        long revision = revisionOf(goal, live);
+        if (revision != 0) {
+            try {
+                return from(new LiveHistory(cluster), "the history", goal, revision, tenant);
+            } catch (EtcdException e) {
+                if (!e.isCompacted()) {
+                    throw e;
+                }
+            }
+        }
+        String missing =
+                revision == 0
+                        ? unknownTime(second, live)
+                        : "revision %d is compacted".formatted(oldestRead(goal, revision));
+        Backup given = require(backup, missing);
+        if (live.getTimeline().isEmpty()) {
+            // Any timeline that happens to be there may be another cluster's.
+            throw new IOException(
+                    "%s, and tenant %s has no backup of its own; to use another, give a --timeline that lattice backup list shows"
+                            .formatted(missing, tenant));
+        }
+        Target target = revision == 0 ? targetOf(goal) : new Target.Revision(revision);
+        return fromBackup(goal, target, given, live, live.getTimeline());
+    }
+
+    /// Returns the revision that a goal names, or 0 if the cluster does not know it.
+    private static long revisionOf(Goal goal, DescribeHistoryResponse live) throws IOException {
+        return switch (goal) {
+            case Goal.Reverse(long revision) ->
+                    past("--revision", revision, Revision.EMPTY + 1, live);
+            case Goal.BackToRevision(long revision) ->
+                    past("--to-revision", revision, Revision.EMPTY, live);
+            case Goal.BackToTime _ -> live.getRevisionAt();
+        };
+    }
+
+    private static long past(String option, long revision, long first, DescribeHistoryResponse live)
+            throws IOException {
+        if (revision < first || revision > live.getRevision()) {
+            throw new IOException(
+                    "%s: found %d; allowed %d up to the current revision of tenant %s, %d"
+                            .formatted(
+                                    option, revision, first, live.getTenant(), live.getRevision()));
+        }
+        return revision;
+    }
+
+    private static Target targetOf(Goal goal) {
+        return switch (goal) {
+            case Goal.Reverse(long revision) -> new Target.Revision(revision);
+            case Goal.BackToRevision(long revision) -> new Target.Revision(revision);
+            case Goal.BackToTime(long second) -> new Target.Time(second);
+        };
+    }
+
+    private static long oldestRead(Goal goal, long revision) {
+        return goal instanceof Goal.Reverse ? revision - 1 : revision;
+    }
+
+    private static String unknownTime(long second, DescribeHistoryResponse live) {
+        long earliest = live.getEarliestSecond();
+        return "--to: found %s, but the history %s"
+                .formatted(
+                        Moments.format(second),
+                        earliest == 0
+                                ? "records no times"
+                                : "begins at " + Moments.format(earliest));
+    }
+
+    private static Backup require(@Nullable Backup backup, String reason) throws IOException {
+        if (backup == null) {
+            throw new IOException(
+                    reason
+                            + "; to read the old values from the backup, give --from URL or --config FILE");
+        }
+        return backup;
+    }
+
+    private Plan fromBackup(
+            Goal goal, Target target, Backup backup, DescribeHistoryResponse live, String timeline)
+            throws IOException, InterruptedException {
+        String tenant = live.getTenant();
+        try (Archive archive = backup.open()) {
+            Restore restore = archive.plan(archive.onlyTenant(tenant), timeline, target);
+            long revision = restore.revision();
+            if (target instanceof Target.Time(long second)
+                    && timeline.equals(live.getTimeline())
+                    && revision < live.getRevision()) {
+                requireReaches(archive.timelines(tenant, timeline).getFirst(), second);
+            }
+            try (ScratchCopy copy = archive.copy(restore, oldestRead(goal, revision), progress)) {
+                History past = new BackupHistory(copy.view(), copy.keyspace());
+                return from(past, "the backup", goal, revision, tenant);
+            }
+        }
+    }
+
+    /// Fails if a backup ends before a time. The revisions that it lacks may be older than that time.
+    private static void requireReaches(Timeline backup, long second) throws IOException {
+        ObjectName end = Objects.requireNonNull(backup.newest());
+        if (end.second() < second) {
+            throw new IOException(
+                    "--to: found %s, but the backup ends at %s; allowed an earlier time, or --to-revision %d"
+                            .formatted(
+                                    Moments.format(second),
+                                    Moments.format(end.second()),
+                                    end.revision()));
+        }
+    }
+
+    private Plan from(History past, String source, Goal goal, long revision, String tenant)
+            throws IOException, InterruptedException {
+        StepFile steps = new StepFile(workDirectory);
+        try {
+            Planner planner = new Planner(past, cluster, prefix, steps, progress);
+            if (goal instanceof Goal.Reverse) {
+                planner.reverse(revision);
+            } else {
+                planner.backTo(revision);
+            }
+            String title =
+                    "plan to %s for %s of tenant %s, from %s"
+                            .formatted(describe(goal, revision), prefix.describe(), tenant, source);
+            return new Plan(cluster, title, steps, workDirectory);
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            steps.close();
+            throw e;
+        }
+    }
+
+    private static String describe(Goal goal, long revision) {
+        return switch (goal) {
+            case Goal.Reverse _ -> "reverse revision " + revision;
+            case Goal.BackToRevision _ -> "return to revision " + revision;
+            case Goal.BackToTime(long second) ->
+                    "return to revision %d (%s)".formatted(revision, Moments.format(second));
+        };
+    }
+}
