@@ -12,6 +12,7 @@ import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.FilterReply;
+
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LatticeConfig.LogLevel;
@@ -22,20 +23,24 @@ import io.lattice.server.observability.EtcdLog;
 import io.lattice.server.observability.JsonLines;
 import io.lattice.server.observability.LogForm;
 import io.lattice.server.observability.PlainLines;
-import java.nio.file.Path;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
+
+import java.nio.file.Path;
+import java.util.List;
 
 /// Configures Logback for the process. By default the log goes to standard output, where the
 /// service manager or container runtime collects it.
 final class Logging {
     private static final String OWN = "io.lattice";
 
-    /// The logger that dumps every HTTP/2 frame at debug level, including passwords, tokens and
-    /// stored data.
-    private static final String LOGS_FRAMES = "io.grpc.netty";
+    /// The loggers that dump HTTP/2 frames or requests to S3 at debug level, including passwords,
+    /// tokens and stored data.
+    private static final List<String> LOG_SECRETS =
+            List.of("io.grpc.netty", "software.amazon.awssdk", "sun.net.www");
 
     /// The logger that warns with a stack trace about every malformed request, such as one with
     /// oversized headers. The client receives an error anyway. This field keeps the logger alive,
@@ -75,7 +80,7 @@ final class Logging {
         context.getLogger(EtcdLog.LOGGER)
                 .setLevel(form == LogForm.ETCD ? level(telemetry.logLevel()) : Level.OFF);
         if (root.getLevel().toInt() < Level.INFO_INT) {
-            context.getLogger(LOGS_FRAMES).setLevel(Level.INFO);
+            LOG_SECRETS.forEach(name -> context.getLogger(name).setLevel(Level.INFO));
         }
         telemetry
                 .logOutputs()

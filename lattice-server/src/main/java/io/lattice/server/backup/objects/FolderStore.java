@@ -27,7 +27,8 @@ import java.util.function.Predicate;
 /// renamed. Folders are created as needed, accessible only to their owner.
 final class FolderStore implements ObjectStore {
 
-    private static final String UNFINISHED = ".tmp";
+    /// The ending of a file that is still being written.
+    static final String UNFINISHED = ".tmp";
 
     private final Path root;
 

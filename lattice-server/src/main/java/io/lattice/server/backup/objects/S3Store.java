@@ -1,14 +1,202 @@
 package io.lattice.server.backup.objects;
 
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.sync.ResponseTransformer;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
+import software.amazon.awssdk.services.s3.model.ListMultipartUploadsResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.ListPartsRequest;
+import software.amazon.awssdk.services.s3.model.ListPartsResponse;
+import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.Part;
+import software.amazon.awssdk.services.s3.model.S3Object;
+
 import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
 
-final class S3Store {
-    private S3Store() {}
+/// Keeps objects below a prefix in an S3 bucket. It uses only those parts of the protocol that
+/// other vendors' servers share with Amazon's.
+final class S3Store implements ObjectStore {
 
+    /// A larger body waits for the server's consent. Otherwise a refusal would look like a broken
+    /// connection.
+    private static final long UNANNOUNCED_BYTES_MAX = 64 << 10;
+
+    private final S3Client client;
+    private final Location.Bucket bucket;
+
+    private S3Store(S3Client client, Location.Bucket bucket) {
+        this.client = client;
+        this.bucket = bucket;
+    }
+
+    /// Opens a store without contacting the server.
     static ObjectStore open(
             Location.Bucket bucket, S3Options options, Map<String, String> environment)
             throws IOException {
-        throw new IOException(bucket + ": this build has no S3 client");
+        try {
+            SdkSettings settings = new SdkSettings(options, environment);
+            S3Client client =
+                    settings.applyTo(S3Client.builder(), options.endpoint(), options.ca())
+                            .credentialsProvider(S3Credentials.select(options, settings))
+                            .forcePathStyle(
+                                    Objects.requireNonNullElse(
+                                            options.pathStyle(), options.endpoint() != null))
+                            // The SDK's default checksums and encoding break other servers.
+                            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                            .serviceConfiguration(s3 ->
+                                    s3.chunkedEncodingEnabled(false)
+                                            .expectContinueThresholdInBytes(UNANNOUNCED_BYTES_MAX))
+                            .build();
+            return new S3Store(client, bucket);
+        } catch (IOException | RuntimeException e) {
+            throw new IOException("cannot use %s: %s".formatted(bucket, S3Failures.reason(e)), e);
+        }
+    }
+
+    @Override
+    public Upload create(String path) {
+        return new S3Upload(calls("write", keyOf(path)));
+    }
+
+    @Override
+    public InputStream open(String path) throws IOException {
+        S3Calls calls = calls("read", keyOf(path));
+        GetObjectRequest request =
+                GetObjectRequest.builder().bucket(calls.bucket()).key(calls.key()).build();
+        try {
+            // Without the zero, the SDK aborts a stream that is not read within a minute.
+            return new S3Download(
+                    calls,
+                    calls.run(s3 ->
+                            s3.getObject(
+                                    request, ResponseTransformer.toInputStream(Duration.ZERO))));
+        } catch (IOException e) {
+            throw S3Failures.hasCode(e, "NoSuchKey")
+                    ? new BadObjectException(path, "is missing", e)
+                    : e;
+        }
+    }
+
+    @Override
+    public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
+        String prefix = prefixOf(folder);
+        S3Calls calls = calls("list", prefix);
+        Consumer<Entry> wanted =
+                entry -> {
+                    // A copy of a folder may contain its unfinished files.
+                    if (entry.name().compareTo(after) > 0
+                            && !entry.name().endsWith(FolderStore.UNFINISHED)) {
+                        sink.accept(entry);
+                    }
+                };
+        ListObjectsV2Request.Builder next =
+                ListObjectsV2Request.builder()
+                        .bucket(bucket.name())
+                        .prefix(prefix)
+                        .delimiter("/")
+                        .startAfter(after.isEmpty() ? null : prefix + after);
+        while (true) {
+            ListObjectsV2Request request = next.build();
+            ListObjectsV2Response page = calls.run(s3 -> s3.listObjectsV2(request));
+            if (page.isTruncated() == null && page.name() == null) {
+                throw calls.failure("the response is not a listing of S3");
+            }
+            for (S3Object object : page.contents()) {
+                wanted.accept(new Entry(nameOf(object.key(), prefix), false, object.size()));
+            }
+            for (CommonPrefix inner : page.commonPrefixes()) {
+                wanted.accept(new Entry(nameOf(inner.prefix(), prefix), true, 0));
+            }
+            if (!Boolean.TRUE.equals(page.isTruncated())) {
+                return;
+            }
+            String token = page.nextContinuationToken();
+            if (token == null || token.equals(request.continuationToken())) {
+                throw calls.failure("the server does not continue its listing");
+            }
+            next.continuationToken(token);
+        }
+    }
+
+    @Override
+    public void delete(String path) throws IOException {
+        S3Calls calls = calls("delete", keyOf(path));
+        // Amazon's server reports success for a missing object, but not every server does.
+        calls.runUnless(
+                "NoSuchKey",
+                s3 -> s3.deleteObject(request -> request.bucket(calls.bucket()).key(calls.key())));
+    }
+
+    /// Looks at the first page of the listing only. The next call removes what lies beyond it.
+    @Override
+    public void discardUploads(String folder, Instant before) throws IOException {
+        String prefix = prefixOf(folder);
+        ListMultipartUploadsRequest request =
+                ListMultipartUploadsRequest.builder().bucket(bucket.name()).prefix(prefix).build();
+        ListMultipartUploadsResponse page =
+                calls("list the uploads in", prefix).run(s3 -> s3.listMultipartUploads(request));
+        for (MultipartUpload upload : page.uploads()) {
+            S3Calls calls = calls("discard the upload of", upload.key());
+            if (upload.key().startsWith(prefix)
+                    && upload.key().indexOf('/', prefix.length()) < 0
+                    && beganBefore(calls, upload, before)) {
+                S3Upload.abort(calls, upload.uploadId());
+            }
+        }
+    }
+
+    private static boolean beganBefore(S3Calls calls, MultipartUpload upload, Instant time)
+            throws IOException {
+        if (upload.initiated() != null) {
+            return upload.initiated().isBefore(time);
+        }
+        // SeaweedFS 4.18 dates only the parts. An upload without parts takes up no space.
+        ListPartsRequest request =
+                ListPartsRequest.builder()
+                        .bucket(calls.bucket())
+                        .key(calls.key())
+                        .uploadId(upload.uploadId())
+                        .maxParts(1)
+                        .build();
+        ListPartsResponse first = calls.runUnless("NoSuchUpload", s3 -> s3.listParts(request));
+        return first != null
+                && first.parts().stream()
+                        .map(Part::lastModified)
+                        .anyMatch(written -> written != null && written.isBefore(time));
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+
+    private S3Calls calls(String verb, String key) {
+        return new S3Calls(client, verb, bucket.name(), key);
+    }
+
+    private String keyOf(String path) {
+        return bucket.prefix().isEmpty() ? path : bucket.prefix() + "/" + path;
+    }
+
+    private String prefixOf(String folder) {
+        return keyOf(folder.isEmpty() ? "" : folder + "/");
+    }
+
+    /// Returns what follows the prefix, without the slash that ends a folder.
+    private static String nameOf(String key, String prefix) {
+        String name = key.startsWith(prefix) ? key.substring(prefix.length()) : "";
+        return name.endsWith("/") ? name.substring(0, name.length() - 1) : name;
     }
 }

@@ -1,0 +1,75 @@
+package io.lattice.it.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.it.cluster.Command;
+import io.lattice.server.backup.objects.Location;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.S3Options;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+class FolderContractTest extends ObjectStoreContract {
+    @TempDir Path directory;
+
+    @Override
+    ObjectStore open(String root) throws IOException {
+        return new Location.Folder(directory.resolve(root)).open(S3Options.NONE, Map.of());
+    }
+
+    @Override
+    long unfinishedUploads() throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(file -> file.toString().endsWith(".tmp")).count();
+        }
+    }
+
+    @Test
+    void aFullFolderIsNamedAndKeepsNothingOfTheUpload() throws IOException {
+        run("mount", "-t", "tmpfs", "-o", "size=1m", "none", directory.toString());
+        try {
+            assertThatThrownBy(() -> write(store, "line/large", random(2 << 20)))
+                    .hasMessage(
+                            "cannot write %s/line/large: No space left on device",
+                            directory.resolve(root));
+
+            assertThat(unfinishedUploads()).isZero();
+            write(store, "line/small", random(1 << 19));
+        } finally {
+            run("umount", "-l", directory.toString());
+        }
+    }
+
+    @Test
+    void aReadOnlyFolderIsNamedAndCanBeRead() throws IOException {
+        run("mount", "-t", "tmpfs", "none", directory.toString());
+        try {
+            write(store, "line/old", random(5));
+            run("mount", "-o", "remount,ro", directory.toString());
+
+            assertThatThrownBy(() -> write(store, "line/new", random(5)))
+                    .hasMessage(
+                            "cannot write %s/line/new: Read-only file system",
+                            directory.resolve(root));
+            assertThatThrownBy(() -> store.delete("line/old"))
+                    .hasMessageEndingWith("Read-only file system");
+            assertThat(read(store, "line/old")).isEqualTo(random(5));
+        } finally {
+            run("umount", "-l", directory.toString());
+        }
+    }
+
+    private static void run(String... command) {
+        Command.run(Duration.ofSeconds(30), List.of(command)).orThrow();
+    }
+}

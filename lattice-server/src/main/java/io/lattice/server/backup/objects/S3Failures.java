@@ -1,0 +1,92 @@
+package io.lattice.server.backup.objects;
+
+import com.google.common.base.Ascii;
+import com.google.common.base.Throwables;
+
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.security.cert.CertPathBuilderException;
+import java.util.List;
+import java.util.Objects;
+
+import javax.net.ssl.SSLException;
+
+/// Says in a few words why the SDK has failed.
+final class S3Failures {
+
+    /// Limits the text that a server can put into a message.
+    private static final int TEXT_CHARS_MAX = 300;
+
+    private S3Failures() {}
+
+    /// Returns whether a failure of [S3Calls] is the server's error with a given code.
+    static boolean hasCode(IOException failure, String code) {
+        return failure.getCause() instanceof AwsServiceException refusal
+                && refusal.awsErrorDetails() != null
+                && code.equals(refusal.awsErrorDetails().errorCode());
+    }
+
+    /// Returns the cause of a failure as one line.
+    static String reason(Throwable failure) {
+        return Ascii.truncate(describe(failure), TEXT_CHARS_MAX, "...").replaceAll("\\p{Cc}+", " ");
+    }
+
+    private static String describe(Throwable failure) {
+        List<Throwable> chain = Throwables.getCausalChain(failure);
+        Throwable root = chain.getLast();
+        String text = Objects.requireNonNullElse(root.getMessage(), root.toString());
+        for (Throwable cause : chain) {
+            if (cause instanceof S3Credentials.UnavailableException) {
+                return String.valueOf(cause.getMessage());
+            }
+            if (cause instanceof AwsServiceException refusal && refusal.awsErrorDetails() != null) {
+                return describe(refusal.statusCode(), refusal.awsErrorDetails());
+            }
+            if (cause instanceof CertPathBuilderException) {
+                return "TLS failed: the server's certificate is from an unknown authority";
+            }
+        }
+        return switch (root) {
+            case SocketTimeoutException _ -> "the server does not answer";
+            case UnknownHostException _ -> "unknown host " + text;
+            case NoSuchFileException _ -> text + ": No such file or directory";
+            case AccessDeniedException _ -> text + ": Permission denied";
+            default ->
+                    chain.stream().anyMatch(SSLException.class::isInstance)
+                            ? "TLS failed: " + text
+                            : text;
+        };
+    }
+
+    private static String describe(int status, AwsErrorDetails error) {
+        String code = Objects.requireNonNullElse(error.errorCode(), "");
+        String text =
+                switch (code) {
+                    case "InvalidAccessKeyId" -> "the server does not know the access key";
+                    case "SignatureDoesNotMatch" -> "the secret key is wrong";
+                    case "NoSuchBucket" -> "the bucket does not exist";
+                    case "RequestTimeTooSkewed" -> "this machine's clock differs from the server's";
+                    case "PermanentRedirect" ->
+                            error.sdkHttpResponse()
+                                    .firstMatchingHeader("x-amz-bucket-region")
+                                    .map(region -> "the bucket is in the region " + region)
+                                    .orElse("the bucket is in another region");
+                    // Java's client drops the details if the server refuses an announced body.
+                    case String none
+                            when none.isEmpty() && status == HttpURLConnection.HTTP_FORBIDDEN ->
+                            "the credentials are wrong or lack a permission";
+                    default ->
+                            error.errorMessage() != null
+                                    ? error.errorMessage()
+                                    : error.sdkHttpResponse().statusText().orElse("refused");
+                };
+        return "%s (%s)".formatted(text, code.isEmpty() ? "HTTP " + status : code);
+    }
+}
