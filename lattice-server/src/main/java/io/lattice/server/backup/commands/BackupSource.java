@@ -147,20 +147,21 @@ final class BackupSource {
 
     /// Opens the backup.
     Archive open(Map<String, String> environment) throws IOException {
+        KeyringSource keyring = keyring(environment);
+        Archive stored = openStored(environment);
+        return new Archive(
+                stored.location(),
+                EncryptedStore.over(stored.store(), keyring, allowsPlain),
+                stored.workDirectory());
+    }
+
+    /// Opens the backup so that its objects are read as they are stored, without decryption.
+    Archive openStored(Map<String, String> environment) throws IOException {
         BackupConfig defaults = configured(environment);
         Location location = location(defaults);
-        KeyringSource keyring = keyring(environment);
         ObjectStore plain =
                 location.open(s3(defaults == null ? S3Options.NONE : defaults.s3()), environment);
-        try {
-            return new Archive(
-                    location,
-                    EncryptedStore.over(plain, keyring, allowsPlain),
-                    workDirectory(environment));
-        } catch (IOException e) {
-            plain.close();
-            throw e;
-        }
+        return new Archive(location, plain, workDirectory(environment));
     }
 
     private Location location(@Nullable BackupConfig defaults) {

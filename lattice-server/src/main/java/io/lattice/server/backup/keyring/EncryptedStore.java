@@ -51,6 +51,15 @@ public final class EncryptedStore implements ObjectStore {
                 });
     }
 
+    /// Reads the header of an object as it is stored, and returns the id of its key. Returns an
+    /// empty string if the object is not encrypted.
+    ///
+    /// @throws BadObjectException if the header is incomplete or has an unknown format
+    public static String keyIdOf(String path, InputStream stored) throws IOException {
+        ObjectHeader header = ObjectHeader.parse(path, stored.readNBytes(ObjectHeader.BYTES));
+        return header == null ? "" : header.keyId();
+    }
+
     @Override
     public Upload create(String path) throws IOException {
         if (keyring == null) {

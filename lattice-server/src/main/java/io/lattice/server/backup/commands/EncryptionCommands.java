@@ -1,0 +1,37 @@
+package io.lattice.server.backup.commands;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+import java.util.Map;
+
+/// Lists the commands for keyrings and encrypted backups.
+final class EncryptionCommands {
+
+    private EncryptionCommands() {}
+
+    /// Returns `lattice keyring`.
+    static CommandLine keyring() {
+        return new CommandLine(new Keyrings()).addSubcommand(new KeyringAddCommand());
+    }
+
+    /// Returns `lattice encryption`.
+    static CommandLine encryption(Map<String, String> environment) {
+        return new CommandLine(new Encryption())
+                .addSubcommand(new EncryptionStatusCommand(environment))
+                .addSubcommand(new EncryptionUseCommand())
+                .addSubcommand(new EncryptionRetireCommand(environment));
+    }
+
+    @Command(
+            name = "keyring",
+            description = "Commands about the file with the keys of encrypted backups.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class Keyrings extends BackupCommands.Parent {}
+
+    @Command(
+            name = "encryption",
+            description = "Commands that rotate the key of encrypted backups.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class Encryption extends BackupCommands.Parent {}
+}
