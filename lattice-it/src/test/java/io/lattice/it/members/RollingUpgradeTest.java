@@ -3,12 +3,19 @@ package io.lattice.it.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.mvccpb.KeyValue;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,11 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+
 import javax.tools.ToolProvider;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A cluster is upgraded node by node while a client writes, to a version that differs by its feature level only. All are killed for it.
 /// One node goes back on the way. Once all are upgraded, the old version refuses to start.
@@ -28,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class RollingUpgradeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    private static final String UPGRADED = "is upgraded: all members have feature level 2";
+    private static final String UPGRADED = "is upgraded: all members have feature level 3";
 
     private final Machines nodes =
             new Machines(new LatticeKind(), 3, CLUSTERS.directory("upgraded"), null);
@@ -65,7 +69,7 @@ class RollingUpgradeTest {
         assertThat(nodes.process(0).awaitExit(Machines.LIMIT)).isNotZero();
         assertThat(nodes.process(0).logText())
                 .contains("the cluster was upgraded")
-                .contains("this version of Lattice knows up to 1");
+                .contains("this version of Lattice knows up to 2");
         Set<String> keys = keys(1);
         nodes.restart(0, newer);
         nodes.awaitReady(0);

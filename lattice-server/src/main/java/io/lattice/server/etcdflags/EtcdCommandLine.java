@@ -2,6 +2,7 @@ package io.lattice.server.etcdflags;
 
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.backup.EtcdDirectory;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,7 +82,7 @@ public sealed interface EtcdCommandLine {
             notices.addAll(OptionFile.read(workingDirectory.resolve(file), options));
         }
         options.adoptRenamed();
-        return Translation.of(options, workingDirectory, notices);
+        return Translation.of(options, environment, workingDirectory, notices);
     }
 
     private static String help() {

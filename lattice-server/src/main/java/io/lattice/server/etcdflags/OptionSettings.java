@@ -3,14 +3,17 @@ package io.lattice.server.etcdflags;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
+
+import org.tomlj.Toml;
+
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.tomlj.Toml;
 
 /// Collects the Lattice configuration keys derived from etcd options. It remembers which option
 /// each key came from, so that error messages can name the option instead of the key.
@@ -81,12 +84,19 @@ final class OptionSettings {
         }
     }
 
-    /// Builds the configuration, with Lattice's defaults for all other keys.
+    /// Builds the configuration, with Lattice's defaults for all other keys. etcd has no options
+    /// for continuous backups, so those keys come from Lattice's own variables.
     ///
     /// @throws OptionException if the configuration is invalid; the message names options, not keys
-    LatticeConfig load(Path workingDirectory) throws OptionException {
+    LatticeConfig load(Path workingDirectory, Map<String, String> environment)
+            throws OptionException {
+        Map<String, String> backup = new HashMap<>(environment);
+        backup.keySet()
+                .removeIf(name ->
+                        !name.startsWith("LATTICE_BACKUP_")
+                                && !name.startsWith("LATTICE_ENCRYPTION_"));
         try {
-            return ConfigLoader.load("", "etcd", workingDirectory, Map.of(), settings);
+            return ConfigLoader.load("", "etcd", workingDirectory, backup, settings);
         } catch (ConfigException e) {
             throw OptionException.of(
                     e.problems().stream()

@@ -5,10 +5,12 @@ import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LogOutputs;
 import io.lattice.statemachine.backup.EtcdDirectory;
 import io.lattice.statemachine.txn.RequestChecks;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -57,13 +59,16 @@ final class Translation {
     ///
     /// @param notices the warnings from reading the options
     static EtcdCommandLine.Start of(
-            GivenOptions options, Path workingDirectory, List<String> notices)
+            GivenOptions options,
+            Map<String, String> environment,
+            Path workingDirectory,
+            List<String> notices)
             throws OptionException {
         Translation translation = new Translation(options, workingDirectory);
         boolean done = false;
         try {
             InitialMembers members = translation.translate();
-            LatticeConfig config = translation.settings.load(workingDirectory);
+            LatticeConfig config = translation.settings.load(workingDirectory, environment);
             done = true;
             return new EtcdCommandLine.Start(
                     config,

@@ -2,6 +2,11 @@ package io.lattice.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.tomlj.Toml;
+import org.tomlj.TomlParseResult;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,15 +15,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
-import org.tomlj.Toml;
-import org.tomlj.TomlParseResult;
 
 /// `config/lattice.toml` is the documentation of all keys, so it must say what the code does.
 class ReferenceFileTest {
     private static final Pattern COMMENTED_KEY =
-            Pattern.compile("(?m)^# ([a-z_]+ = [\"\\[0-9tf].*|\\[tenants\\.tenant\\.acme])$");
+            Pattern.compile("(?m)^# ([a-z0-9_]+ = [\"\\[0-9tf].*|\\[tenants\\.tenant\\.acme])$");
 
     private static final String TENANT = "acme";
 

@@ -2,6 +2,8 @@ package io.lattice.statemachine.apply;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+
+import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.proto.etcdserverpb.CompactionResponse;
 import io.lattice.proto.etcdserverpb.Compare;
@@ -21,6 +23,9 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.txn.Refusal;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -31,16 +36,15 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /// What etcd's key-value semantics say, as plainly as possible: a full copy of the keys for every revision. The oracle of the
 /// model tests; shares no code with what it checks.
-final class ReferenceKeyspace {
+public final class ReferenceKeyspace {
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();
 
     /// An answer other than a response.
-    static final class Refused extends RuntimeException {
+    public static final class Refused extends RuntimeException {
         private static final long serialVersionUID = 1L;
         final transient Refusal refusal;
 
@@ -57,20 +61,20 @@ final class ReferenceKeyspace {
     private final List<Stored> bucket = new ArrayList<>();
     private long compacted = -1;
 
-    ReferenceKeyspace() {
+    public ReferenceKeyspace() {
         states.add(new TreeMap<>(ORDER));
         states.add(new TreeMap<>(ORDER));
     }
 
-    long revision() {
+    public long revision() {
         return states.size() - 1L;
     }
 
-    long compacted() {
+    public long compacted() {
         return compacted;
     }
 
-    Message put(PutRequest request) {
+    public Message put(PutRequest request) {
         Work work = new Work();
         work.check(request);
         Message response = work.put(request);
@@ -78,14 +82,14 @@ final class ReferenceKeyspace {
         return response;
     }
 
-    Message delete(DeleteRangeRequest request) {
+    public Message delete(DeleteRangeRequest request) {
         Work work = new Work();
         Message response = work.delete(request);
         work.commit();
         return response;
     }
 
-    Message txn(TxnRequest request) {
+    public Message txn(TxnRequest request) {
         Work work = new Work();
         work.checkTaken(request);
         TxnResponse.Builder response = work.execute(request).toBuilder();
@@ -93,7 +97,7 @@ final class ReferenceKeyspace {
         return response.setHeader(header(work.revision())).build();
     }
 
-    Message compact(CompactionRequest request) {
+    public Message compact(CompactionRequest request) {
         if (request.getRevision() <= compacted) {
             throw new Refused(Refusal.COMPACTED);
         }
@@ -104,7 +108,7 @@ final class ReferenceKeyspace {
         return CompactionResponse.newBuilder().setHeader(header(revision())).build();
     }
 
-    RangeResponse range(RangeRequest request) {
+    public RangeResponse range(RangeRequest request) {
         if (request.getRevision() > revision()) {
             throw new Refused(Refusal.FUTURE_REVISION);
         }
@@ -116,7 +120,7 @@ final class ReferenceKeyspace {
     }
 
     /// etcd's HashKV once its compaction has finished.
-    int hash(long at) {
+    public int hash(long at) {
         NavigableMap<ByteString, KeyValue> then = states.get((int) at);
         NavigableMap<ByteString, KeyValue> keep =
                 then.isEmpty() && compacted >= 0 ? states.get((int) compacted) : then;
@@ -376,6 +380,23 @@ final class ReferenceKeyspace {
                 case GREATER -> order > 0;
                 case UNRECOGNIZED -> throw new IllegalArgumentException();
             };
+        }
+    }
+
+    /// Applies a command of [ModelRequests], and returns whether it was accepted.
+    public boolean accepts(Command command) {
+        try {
+            var _ =
+                    switch (command.getOperationCase()) {
+                        case PUT -> put(command.getPut());
+                        case DELETE_RANGE -> delete(command.getDeleteRange());
+                        case TXN -> txn(command.getTxn());
+                        case COMPACT -> compact(command.getCompact());
+                        default -> throw new IllegalArgumentException(command.toString());
+                    };
+            return true;
+        } catch (Refused e) {
+            return false;
         }
     }
 }

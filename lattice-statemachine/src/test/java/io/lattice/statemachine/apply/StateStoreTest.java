@@ -5,10 +5,12 @@ import static io.lattice.statemachine.apply.Requests.compact;
 import static io.lattice.statemachine.apply.Requests.delete;
 import static io.lattice.statemachine.apply.Requests.put;
 import static io.lattice.statemachine.apply.Requests.range;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
@@ -27,6 +29,10 @@ import io.lattice.statemachine.storage.WriteBuffer;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -37,8 +43,6 @@ import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 final class StateStoreTest {
     private static final int KEYSPACE = StoreDriver.KEYSPACE;
@@ -408,7 +412,7 @@ final class StateStoreTest {
                 .isInstanceOf(StorageException.class)
                 .hasMessage(
                         "the cluster was upgraded: it uses feature level 9, this version of Lattice"
-                                + " knows up to 1; start a newer version");
+                                + " knows up to 2; start a newer version");
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.watch.WatchHub;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -36,6 +37,7 @@ public final class StoreDriver implements AutoCloseable {
     private Path directory;
     private StateStore store;
     private int copies;
+    private long second;
 
     private StoreDriver(Path root, List<CommandBatch> log, SweepLimits sweepLimits) {
         this.root = root;
@@ -84,10 +86,16 @@ public final class StoreDriver implements AutoCloseable {
     public List<Outcome> apply(List<Command> commands) {
         CommandBatch batch =
                 CommandBatch.newBuilder()
+                        .setSecond(second)
                         .addProposals(Proposal.newBuilder().setOrigin(7).addAllCommands(commands))
                         .build();
         log.add(batch);
         return store.apply(position(log.size() - 1), batch, origin -> true).getFirst();
+    }
+
+    /// Sets the leader's clock for the following entries.
+    public void setSecond(long now) {
+        second = now;
     }
 
     /// Applies one command as one log entry.

@@ -1,0 +1,300 @@
+package io.lattice.it.backup;
+
+import static io.lattice.it.backup.BackedUpNode.LIMIT;
+import static io.lattice.it.backup.BackedUpNode.lattice;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.EtcdKind;
+import io.lattice.it.cluster.Etcdctl;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import io.lattice.it.manifest.ControlPlane;
+import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.store.BackupMark;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+
+/// Real nodes back up to a folder, lose everything, and are restored.
+class ContinuousBackupTest {
+
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    private static BackedUpNode start(String name, Path folder, String moreKeys, int nodes) {
+        return new BackedUpNode(
+                CLUSTERS.plain(
+                        name, new LatticeKind(BackedUpNode.sections(folder, moreKeys)), nodes));
+    }
+
+    private static String restoreAll(TestCluster cluster, Path folder, String... options) {
+        cluster.killAll();
+        String printed = "";
+        for (int i = 0; i < cluster.size(); i++) {
+            cluster.wipe(i);
+            List<String> command =
+                    BackedUpNode.commandLine(
+                            "backup",
+                            "restore",
+                            "--from",
+                            folder,
+                            "--data-dir",
+                            cluster.node(i).directory().resolve("data"));
+            command.addAll(List.of(options));
+            printed = Command.run(LIMIT, command).orThrow().out();
+        }
+        cluster.startAll();
+        return printed;
+    }
+
+    @Test
+    void allTenantsComeBackAsTheyWereAtASecond() {
+        Path folder = CLUSTERS.directory("whole-backup");
+        BackedUpNode node = start("whole", folder, "", 1);
+        node.put("default", "k", "first");
+        node.put("acme", "large", "x".repeat(5_000));
+        assertThat(node.run("backup", "now").orThrow().out())
+                .contains("tenant acme is backed up to revision 2");
+        node.compact("default", node.put("default", "k", "good"));
+        node.await(
+                "default",
+                "the compaction is saved",
+                found -> found.getMark().getCompactRevision() == 3);
+        List<Long> good = node.hash("default");
+        long second = Instant.now().getEpochSecond() + 1;
+        Await.until(
+                "the next second begins", LIMIT, () -> Instant.now().getEpochSecond() >= second);
+        node.put("default", "k", "mistake");
+        String timeline = node.awaitSaved("default").getMark().getTimeline();
+        assertThat(node.run("backup", "status").orThrow().out())
+                .containsPattern("default +ok +4 +4 ");
+        assertThat(lattice("backup", "verify", "--from", folder).orThrow().out())
+                .contains("all intact; can restore revisions 2 to 4");
+
+        String printed =
+                restoreAll(
+                        node.cluster(), folder, "--at", Instant.ofEpochSecond(second).toString());
+
+        assertThat(printed)
+                .contains(
+                        "restored tenant default at revision 3",
+                        "restored tenant acme at revision 2");
+        assertThat(node.hash("default")).isEqualTo(good);
+        assertThat(node.get("acme", "large")).hasSize(5_000);
+        node.put("default", "k", "again");
+        assertThat(node.awaitSaved("default").getMark().getTimeline()).isNotEqualTo(timeline);
+        assertThat(lattice("backup", "list", "--from", folder).orThrow().out())
+                .containsPattern(timeline + " +2-4 ");
+        assertThat(
+                        lattice(
+                                        "backup",
+                                        "prune",
+                                        "--from",
+                                        folder,
+                                        "--tenant=default",
+                                        "--timeline",
+                                        timeline)
+                                .exit())
+                .isEqualTo(1);
+        assertThat(folder.resolve("default").resolve(timeline)).isNotEmptyDirectory();
+        lattice(
+                        "backup",
+                        "prune",
+                        "--from",
+                        folder,
+                        "--tenant=default",
+                        "--timeline",
+                        timeline,
+                        "--yes")
+                .orThrow();
+        assertThat(folder.resolve("default").resolve(timeline)).isEmptyDirectory();
+    }
+
+    @Test
+    void etcdRestoresTheOutputAndAnUnzippedBase() throws IOException {
+        Path folder = CLUSTERS.directory("output-backup");
+        BackedUpNode node = start("output", folder, "", 1);
+        node.put("default", "k", "one");
+        String timeline = node.awaitSaved("default").getMark().getTimeline();
+        node.put("default", "k", "two");
+        Etcdctl.of(node.cluster(), 0).run("role", "add", "reader").orThrow();
+        node.await("default", "the role is saved", found -> found.getMark().getAuthRevision() == 2);
+        Path file = CLUSTERS.directory("restored.db");
+
+        lattice("backup", "restore", "--from", folder, "--output", file).orThrow();
+
+        TestCluster etcd =
+                CLUSTERS.prepare(
+                        TestCluster.Plan.plain(new EtcdKind(false), 1, CLUSTERS.directory("etcd")));
+        String etcdutl = Tools.pinned("etcdutl").toString();
+        Command.run(
+                        LIMIT,
+                        List.of(
+                                etcdutl,
+                                "snapshot",
+                                "restore",
+                                file.toString(),
+                                "--data-dir=" + etcd.node(0).directory().resolve("data")))
+                .orThrow();
+        etcd.startAll();
+        assertThat(etcd.client(0).hashKv(0).getHash())
+                .isEqualTo(node.cluster().client(0).hashKv(0).getHash());
+        assertThat(Etcdctl.of(etcd, 0).run("role", "list").orThrow().out()).contains("reader");
+        String unzip =
+                "gunzip < %s/default/%s/base-* > %s && %s snapshot restore %3$s --data-dir %s"
+                        .formatted(
+                                folder,
+                                timeline,
+                                CLUSTERS.directory("base.db"),
+                                etcdutl,
+                                CLUSTERS.directory("from-base"));
+        Command.run(LIMIT, List.of("bash", "-c", unzip)).orThrow();
+    }
+
+    @Test
+    @Tag("faults")
+    void anUnwritableTargetIsLoudAndCostsOnlyAReportedGap() throws IOException {
+        Path link = CLUSTERS.directory("link");
+        Path folder = Files.createDirectories(CLUSTERS.directory("gap-backup"));
+        Files.createSymbolicLink(link, folder);
+        BackedUpNode node = start("gap", link, "hold_max = \"8s\"", 1);
+        node.put("default", "k", "saved");
+        node.awaitSaved("default");
+
+        point(link, node.cluster().node(0).config());
+        node.put("default", "k", "held");
+        node.compact("default", node.put("default", "k", "newest"));
+        node.await(
+                "default",
+                "the backup fails",
+                found -> found.getState() == TenantBackup.State.FAILING);
+        point(link, folder);
+        assertThat(node.awaitSaved("default").getMark().getGaps()).isZero();
+        assertThat(output(folder, 3).exit()).isZero();
+
+        point(link, node.cluster().node(0).config());
+        node.put("default", "k", "lost");
+        node.compact("default", node.put("default", "k", "after the gap"));
+        Command.Result now = node.run("backup", "now", "--tenant", "default");
+        assertThat(now.exit()).isEqualTo(1);
+        assertThat(now.err()).contains("Not a directory");
+        node.await("default", "the hold is given up", found -> found.getMark().getGaps() == 1);
+        assertThat(node.run("backup", "status").exit()).isEqualTo(1);
+        point(link, folder);
+        node.awaitSaved("default");
+
+        assertThat(output(folder, 6).exit()).isZero();
+        assertThat(output(folder, 5).err())
+                .contains("does not contain revision 5", "--revision 4,");
+    }
+
+    private static void point(Path link, Path target) throws IOException {
+        Files.move(
+                Files.createSymbolicLink(link.resolveSibling("next-link"), target),
+                link,
+                StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static Command.Result output(Path folder, long revision) {
+        return lattice(
+                "backup",
+                "restore",
+                "--from",
+                folder,
+                "--revision",
+                revision,
+                "--output",
+                CLUSTERS.directory(revision + ".db"));
+    }
+
+    @Test
+    @Tag("faults")
+    void anEmptiedFolderGetsANewBaseAndOldBasesArePruned() throws IOException {
+        Path folder = CLUSTERS.directory("pruned-backup");
+        BackedUpNode node = start("pruned", folder, "retention = \"2s\"", 1);
+        node.put("default", "k", "v");
+        BackupMark first = node.awaitSaved("default").getMark();
+        Path segment =
+                folder.resolve("default").resolve(first.getTimeline()).resolve(first.getName());
+
+        Await.until(
+                "the first segment is pruned",
+                LIMIT,
+                () -> node.put("default", "k", "v") > 0 && !Files.exists(segment));
+        node.awaitSaved("default");
+        Files.move(folder, CLUSTERS.directory("moved-away"));
+        node.run("backup", "now", "--tenant", "default").orThrow();
+
+        assertThat(output(folder, node.hash("default").getFirst()).exit()).isZero();
+    }
+
+    @Test
+    @Tag("faults")
+    void aHoldIsGivenUpBeforeItFillsTheQuota() throws IOException {
+        Path link = CLUSTERS.directory("quota-link");
+        Files.createSymbolicLink(link, Files.createDirectories(CLUSTERS.directory("quota-backup")));
+        BackedUpNode node = start("quota", link, "[limits]\nbackend_quota_bytes = 4194304", 1);
+        node.put("default", "k", "v");
+        node.awaitSaved("default");
+        point(link, node.cluster().node(0).config());
+        Random random = new Random(1);
+        byte[] value = new byte[100_000];
+
+        for (int i = 0; i < 55; i++) {
+            random.nextBytes(value);
+            PutRequest put =
+                    PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("k"))
+                            .setValue(ByteString.copyFrom(value))
+                            .build();
+            node.compact("default", node.kv("default").put(put).getHeader().getRevision());
+        }
+
+        node.await("default", "the hold is given up", found -> found.getMark().getGaps() > 0);
+        assertThat(node.cluster().process(0).logText()).doesNotContain("its writes are refused");
+        assertThat(node.put("default", "k", "v")).isPositive();
+    }
+
+    @Test
+    @Tag("faults")
+    void aClusterWithAControlPlaneAndTwoGroupsIsRestoredWhole() {
+        Path folder = CLUSTERS.directory("placed-backup");
+        ControlPlane manifest = CLUSTERS.controlPlane();
+        String sections = manifest.section() + "[backup]\nto = \"%s\"\n".formatted(folder);
+        TestCluster cluster =
+                CLUSTERS.prepare(
+                        TestCluster.Plan.plain(
+                                LatticeKind.placed(sections), 3, CLUSTERS.directory("placed")));
+        manifest.putGroup("g1", cluster, 0, 1, 2);
+        manifest.putGroup("g2", cluster, 0, 1, 2);
+        manifest.putTenant("default", "g1");
+        manifest.putTenant("acme", "g2");
+        cluster.startAll();
+        BackedUpNode node = new BackedUpNode(cluster);
+        Await.until("acme is served", LIMIT, () -> node.put("acme", "k", "of acme") > 0);
+        node.put("default", "k", "of default");
+        node.run("backup", "now").orThrow();
+
+        assertThat(restoreAll(cluster, folder)).contains("to group g1", "to group g2");
+
+        Await.until("acme is served", LIMIT, () -> node.hash("acme").getFirst() > 0);
+        assertThat(node.get("acme", "k")).isEqualTo("of acme");
+        assertThat(node.get("default", "k")).isEqualTo("of default");
+    }
+}

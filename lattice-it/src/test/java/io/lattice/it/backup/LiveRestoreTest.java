@@ -1,0 +1,173 @@
+package io.lattice.it.backup;
+
+import static io.lattice.it.backup.BackedUpNode.LIMIT;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.EtcdKind;
+import io.lattice.it.cluster.Etcdctl;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.ServerProcess;
+import io.lattice.it.cluster.TenantChannels;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.proto.etcdserverpb.HashKVResponse;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/// Backups and snapshots become tenants of a running cluster, at once or as a standby.
+class LiveRestoreTest {
+
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    private static BackedUpNode start(String name) {
+        return new BackedUpNode(
+                CLUSTERS.plain(name, new LatticeKind(BackedUpNode.sections(folder(name), "")), 1));
+    }
+
+    private static Path folder(String name) {
+        return CLUSTERS.directory(name + "-backup");
+    }
+
+    @Test
+    void anEtcdSnapshotBecomesATenantWithItsRevisions() {
+        TestCluster etcd = CLUSTERS.plain("etcd", new EtcdKind(false), 1);
+        Etcdctl etcdctl = Etcdctl.of(etcd, 0);
+        List.of("one", "two", "three").forEach(value -> etcdctl.run("put", "k", value).orThrow());
+        etcd.client(0).grantWithKeys(77, 600, "leased/", 3);
+        etcdctl.run("compact", "3", "--physical").orThrow();
+        Path file = CLUSTERS.directory("etcd.db");
+        etcdctl.run("snapshot", "save", file.toString()).orThrow();
+        BackedUpNode node = start("snapshot");
+        node.put("acme", "own", "data");
+
+        node.run("backup", "restore", "--from", file, "--into", "copy").orThrow();
+
+        HashKVResponse hash = etcd.client(0).hashKv(0);
+        assertThat(node.hash("copy"))
+                .containsExactly(hash.getHeader().getRevision(), 3L, (long) hash.getHash());
+        LeaseTimeToLiveResponse lease =
+                LeaseGrpc.newBlockingStub(TenantChannels.of(node.cluster(), 0, "copy"))
+                        .leaseTimeToLive(
+                                LeaseTimeToLiveRequest.newBuilder()
+                                        .setID(77)
+                                        .setKeys(true)
+                                        .build());
+        assertThat(lease.getGrantedTTL()).isEqualTo(600);
+        assertThat(lease.getKeysCount()).isEqualTo(3);
+        assertThat(node.run("backup", "restore", "--from", file, "--into", "acme").err())
+                .contains("data of its own");
+        assertThat(node.get("acme", "own")).isEqualTo("data");
+    }
+
+    @Test
+    @Tag("faults")
+    void aRestoreGoesOnAfterTheCommandAndTheNodeWereKilled() {
+        BackedUpNode node = start("killed");
+        node.put("default", "first", "v");
+        node.awaitSaved("default");
+        for (int i = 0; i < 300; i++) {
+            node.put("default", "k" + i % 250, Integer.toString(i).repeat(40_000));
+        }
+        node.compact("default", 280);
+        node.run("backup", "now", "--tenant", "default").orThrow();
+        List<Long> expected = node.hash("default");
+        Path work = node.cluster().node(0).directory();
+        List<String> restore =
+                node.connected(
+                        "backup",
+                        "restore",
+                        "--from",
+                        folder("killed"),
+                        "--tenant=default",
+                        "--into=copy",
+                        "--work-dir",
+                        work);
+
+        try (ServerProcess first =
+                ServerProcess.start(
+                        "restore", restore, Map.of(), CLUSTERS.directory("restore.log"))) {
+            while (node.status("copy").getRevision() == 1) {
+                assertThat(first.isAlive()).as(first::logText).isTrue();
+            }
+            first.kill();
+        }
+        node.cluster().kill(0);
+        node.cluster().startAll();
+        assertThatThrownBy(() -> node.get("copy", "first"))
+                .hasMessageContaining("serves no clients yet");
+        assertThat(node.run("tenant", "promote", "copy").err()).contains("copy is incomplete");
+        node.compact("default", node.put("default", "first", "later"));
+        node.awaitSaved("default");
+        Command.run(LIMIT, restore).orThrow();
+
+        assertThat(node.hash("copy")).isEqualTo(expected);
+        assertThat(work).isDirectoryNotContaining("glob:**/lattice-scratch-*");
+    }
+
+    @Test
+    @Tag("faults")
+    void aStandbyFollowsAndIsPromotedWithTheUsersOfThePrimary() {
+        BackedUpNode primary = start("primary");
+        BackedUpNode standby = start("standby");
+        primary.put("default", "k", "one");
+        primary.awaitSaved("default");
+        standby.run("backup", "follow", "--from", folder("primary"), "--once").orThrow();
+        primary.cluster().client(0).grantWithKeys(5, 600, "leased/", 2);
+        primary.compact("default", primary.put("default", "k", "two"));
+        Etcdctl etcdctl = Etcdctl.of(primary.cluster(), 0);
+        etcdctl.run("user", "add", "root:secret").orThrow();
+        etcdctl.run("auth", "enable").orThrow();
+        List<String> follow = standby.connected("backup", "follow", "--from", folder("primary"));
+
+        try (ServerProcess follower =
+                ServerProcess.start("follow", follow, Map.of(), CLUSTERS.directory("follow.log"))) {
+            Await.until(
+                    "the follower runs",
+                    LIMIT,
+                    () -> follower.logText().contains("is at revision"),
+                    follower::logText);
+            standby.cluster().kill(0);
+            etcdctl.run("--user=root:secret", "put", "k", "three").orThrow();
+            long revision =
+                    Long.parseLong(
+                            primary.run("backup", "now", "--tenant=default", "--user=root:secret")
+                                    .orThrow()
+                                    .out()
+                                    .replaceAll("\\D", ""));
+            standby.cluster().startNode(0);
+            standby.await(
+                    "default",
+                    "the standby has caught up",
+                    found -> found.getRevision() == revision);
+            primary.cluster().kill(0);
+            assertThatThrownBy(() -> standby.put("default", "k", "early"))
+                    .hasMessageContaining("serves no clients yet");
+
+            assertThat(standby.run("tenant", "promote", "default").orThrow().out())
+                    .contains("at revision " + (revision + 1_000_000_000));
+
+            assertThat(follower.awaitExit(LIMIT)).as(follower::logText).isZero();
+        }
+        Etcdctl promoted = Etcdctl.of(standby.cluster(), 0);
+        assertThat(promoted.run("get", "k").exit()).isNotZero();
+        assertThat(promoted.run("--user=root:secret", "get", "k").orThrow().out())
+                .contains("three");
+        assertThat(promoted.run("--user=root:secret", "lease", "timetolive", "5").orThrow().out())
+                .contains("TTL(600s)");
+        assertThat(standby.run("backup", "now", "--tenant=default", "--user=root:secret").exit())
+                .isZero();
+    }
+}

@@ -1,0 +1,289 @@
+package io.lattice.server.backup.restore;
+
+import static io.lattice.statemachine.apply.Requests.command;
+import static io.lattice.statemachine.apply.Requests.put;
+import static io.lattice.statemachine.apply.Requests.range;
+import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
+import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.statemachine.lease.LeaseReader;
+import io.lattice.statemachine.mvcc.SweepLimits;
+import io.lattice.statemachine.query.QueryExecutor;
+import io.lattice.statemachine.storage.FileTrees;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/// What a restore does with times, leases, gaps, and missing or damaged objects.
+class RestoreTest {
+
+    private static final long START = 1_800_000_000;
+    private static final Target LATEST = new Target.Latest();
+
+    @TempDir Path root;
+
+    private RecordedBackup backup;
+
+    @BeforeEach
+    void begin() throws IOException {
+        backup = new RecordedBackup(root, SweepLimits.DEFAULT);
+    }
+
+    @AfterEach
+    void end() {
+        backup.close();
+    }
+
+    /// Makes the next revision at a time.
+    private void putAt(long seconds) {
+        backup.at(START + seconds);
+        backup.driver.apply(command(put("k", "at " + seconds)));
+    }
+
+    private long revisionAt(long seconds) throws IOException {
+        return backup.plan(new Target.Time(START + seconds)).revision();
+    }
+
+    private String restored(Target target) throws IOException {
+        try (ScratchCopy copy = backup.restore(target)) {
+            return new QueryExecutor(copy.view())
+                    .range(KEYSPACE, range("k"))
+                    .getKvs(0)
+                    .getValue()
+                    .toStringUtf8();
+        }
+    }
+
+    @Test
+    void aTimeMeansTheStateWhenThatSecondBegan() throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(3);
+        putAt(3);
+        putAt(7);
+        backup.segment();
+        putAt(7);
+        backup.at(START + 100);
+        backup.segment();
+        backup.at(START + 200);
+        backup.base();
+
+        List<Long> found = new ArrayList<>();
+        for (long seconds : new long[] {1, 3, 4, 7, 8, 50, 150, 5_000}) {
+            found.add(revisionAt(seconds));
+        }
+
+        assertThat(found).containsExactly(2L, 2L, 4L, 4L, 6L, 6L, 6L, 6L);
+        assertThatThrownBy(() -> revisionAt(0))
+                .hasMessageContaining("the backup begins after 2027-01-15T08:00:00Z")
+                .hasMessageContaining("the backup has revisions 2 to 6");
+    }
+
+    @Test
+    void aGapIsNeverBridged() throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(10);
+        backup.segment();
+        putAt(20);
+        putAt(30);
+        backup.skip();
+        ObjectName.Base after = backup.base();
+        putAt(40);
+        backup.segment();
+
+        assertThat(restored(LATEST)).isEqualTo("at 40");
+        assertThat(revisionAt(11)).isEqualTo(3);
+        assertThat(revisionAt(31)).isEqualTo(5);
+        assertThat(backup.timeline().spans()).hasSize(2);
+        assertThat(problems()).isEmpty();
+        assertThatThrownBy(() -> revisionAt(25))
+                .hasMessageContaining("has a gap")
+                .hasMessageContaining("--revision 3,");
+        assertThatThrownBy(() -> restored(new Target.Revision(4)))
+                .hasMessageContaining("--revision 3,");
+
+        Files.delete(backup.file(after));
+        assertThatThrownBy(() -> restored(LATEST))
+                .hasMessageContaining("missing or still being written")
+                .hasMessageContaining("--revision 3,");
+        assertThat(problems()).hasSize(1);
+    }
+
+    enum Damage {
+        MISSING,
+        EMPTY,
+        CUT,
+        ALTERED,
+        SWAPPED;
+
+        void apply(Path file, Path other) throws IOException {
+            byte[] bytes = Files.readAllBytes(file);
+            switch (this) {
+                case MISSING -> Files.delete(file);
+                case EMPTY -> Files.write(file, new byte[0]);
+                case CUT -> Files.write(file, Arrays.copyOf(bytes, bytes.length - 12));
+                case ALTERED -> {
+                    bytes[bytes.length - 20] ^= 1;
+                    Files.write(file, bytes);
+                }
+                case SWAPPED -> Files.write(file, Files.readAllBytes(other));
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aBadSegmentGivesItsNameAndTheLastGoodPoint(Damage damage) throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(10);
+        ObjectName good = backup.segment();
+        putAt(20);
+        ObjectName bad = backup.segment();
+        putAt(30);
+        backup.segment();
+
+        damage.apply(backup.file(bad), backup.file(good));
+
+        for (Target target : List.of(LATEST, new Target.Revision(5))) {
+            assertThatThrownBy(() -> restored(target))
+                    .hasMessageContaining(bad.toString())
+                    .hasMessageContaining("--revision 3,");
+        }
+        assertThatThrownBy(() -> restored(new Target.Time(START + 25)))
+                .hasMessageContaining("--revision 3,");
+        assertThat(restored(new Target.Revision(3))).isEqualTo("at 10");
+        assertThat(problems()).singleElement().asString().contains(bad.toString());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anEarlierBaseStandsInForABadOne(Damage damage) throws IOException {
+        putAt(0);
+        ObjectName first = backup.base();
+        putAt(10);
+        ObjectName second = backup.base();
+        putAt(20);
+        ObjectName last = backup.segment();
+
+        damage.apply(backup.file(second), backup.file(first));
+        assertThat(restored(LATEST)).isEqualTo("at 20");
+
+        damage.apply(backup.file(first), backup.file(last));
+        assertThatThrownBy(() -> restored(LATEST))
+                .hasMessageContaining("base")
+                .hasMessageContaining("Nothing in timeline");
+        assertThat(problems()).isNotEmpty();
+    }
+
+    @Test
+    void aFailedRestoreLeavesNothingAndAKilledOneCanBeRepeated() throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(10);
+        ObjectName last = backup.segment();
+        Path directory = root.resolve("data");
+        Files.createDirectories(directory.resolve("restoring.tmp/restored.tmp/db"));
+
+        DataDirectory.restore(
+                directory, Map.of("g1", List.of(backup.plan(LATEST))), 0, Progress.NONE);
+        assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
+        assertThatThrownBy(() -> DataDirectory.requireUsable(directory))
+                .hasMessageContaining("found restored");
+
+        Damage.ALTERED.apply(backup.file(last), backup.file(last));
+        Path other = root.resolve("other");
+        assertThatThrownBy(() ->
+                        DataDirectory.restore(
+                                other,
+                                Map.of("g1", List.of(backup.plan(LATEST))),
+                                0,
+                                Progress.NONE))
+                .hasMessageContaining("is damaged");
+        assertThat(other).doesNotExist();
+    }
+
+    @Test
+    void exactlyTheLeasesOfLiveKeysAreRestored() throws IOException {
+        grant(1, 600);
+        grant(2, 700);
+        backup.driver.apply(command(put("old", "v").toBuilder().setLease(1).build()));
+        backup.base();
+        grant(3, 800);
+        backup.driver.apply(command(put("brief", "v").toBuilder().setLease(3).build()));
+        grant(-4, 900);
+        backup.driver.apply(command(put("lasting", "v").toBuilder().setLease(-4).build()));
+        for (long lease : new long[] {1, 3}) {
+            backup.driver.apply(
+                    Command.newBuilder()
+                            .setKeyspace(KEYSPACE)
+                            .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease))
+                            .build());
+        }
+        backup.segment();
+
+        assertThat(ttls(new Target.Revision(4))).isEqualTo(Map.of(1L, 600L, 3L, 2L, -4L, 900L));
+        assertThat(ttls(LATEST)).isEqualTo(Map.of(-4L, 900L));
+    }
+
+    private void grant(long id, long ttl) {
+        backup.driver.apply(
+                Command.newBuilder()
+                        .setKeyspace(KEYSPACE)
+                        .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl))
+                        .build());
+    }
+
+    private Map<Long, Long> ttls(Target target) throws IOException {
+        try (ScratchCopy copy = backup.restore(target)) {
+            LeaseReader leases = new LeaseReader(copy.view(), KEYSPACE);
+            return leases.ids().stream()
+                    .collect(Collectors.toMap(id -> id, id -> leases.find(id).grantedSeconds()));
+        }
+    }
+
+    @Test
+    void pruningKeepsTheRetentionAndTwoBasesAtEveryStep() throws IOException {
+        for (int day = 0; day < 4; day++) {
+            putAt(day * 100L);
+            backup.base();
+            putAt(day * 100L + 50);
+            backup.segment();
+        }
+        Timeline timeline = backup.timeline();
+
+        assertThat(timeline.expired(START)).isEmpty();
+        assertThat(timeline.without(timeline.expired(Long.MAX_VALUE)).bases()).hasSize(2);
+        for (ObjectName expired : timeline.expired(START + 120)) {
+            Files.delete(backup.file(expired));
+            assertThat(revisionAt(120)).isEqualTo(4);
+            assertThat(problems()).isEmpty();
+        }
+        assertThat(backup.timeline().bases()).hasSize(3);
+    }
+
+    private List<String> problems() throws IOException {
+        return Verification.of(backup.archive.store(), backup.timeline(), Progress.NONE).problems();
+    }
+}
