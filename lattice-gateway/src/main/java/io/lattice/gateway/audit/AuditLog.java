@@ -3,6 +3,7 @@ package io.lattice.gateway.audit;
 import static io.lattice.gateway.audit.LogField.keyValue;
 
 import com.google.protobuf.Message;
+
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -15,15 +16,18 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.lattice.gateway.security.SubjectNames;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A gRPC interceptor that writes the audit log: who made each call, what it requested, and the
 /// outcome. It logs one line per call to the logger [#LOGGER], and one more line for each request
@@ -58,6 +62,9 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                     "etcdserverpb.Auth/AuthStatus",
                     "v3electionpb.Election/Leader",
                     "v3electionpb.Election/Observe",
+                    "lattice.admin.v1.Admin/DescribeHistory",
+                    "lattice.admin.v1.Admin/BackupStatus",
+                    "lattice.admin.v1.Admin/DescribeImport",
                     "grpc.health.v1.Health/Check",
                     "grpc.health.v1.Health/Watch");
 

@@ -66,10 +66,16 @@ public final class AuditedFields {
                     return;
                 }
                 if (value instanceof Message part) {
-                    if (field.getKey().getContainingOneof() != null) {
+                    boolean named = field.getKey().getContainingOneof() != null;
+                    if (named) {
                         append(field.getKey().getName());
                     }
+                    int before = fields;
                     add(part, depth + 1);
+                    if (named && fields == before) {
+                        // A name alone counts too, or many of them would make the line unbounded.
+                        fields++;
+                    }
                 } else if (SHOWN.contains(field.getKey().getName())) {
                     fields++;
                     append(field.getKey().getName() + "=" + shown(value));

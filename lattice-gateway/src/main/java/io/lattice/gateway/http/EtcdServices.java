@@ -2,6 +2,7 @@ package io.lattice.gateway.http;
 
 import io.grpc.ServiceDescriptor;
 import io.grpc.health.v1.HealthGrpc;
+import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.ClusterGrpc;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -10,6 +11,7 @@ import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
+
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -28,9 +30,15 @@ public final class EtcdServices {
                     LockGrpc.getServiceDescriptor(),
                     ElectionGrpc.getServiceDescriptor());
 
-    /// etcd's API and gRPC's health service. Call metrics are recorded for these services.
+    /// etcd's API, gRPC's health service and Lattice's own service. Call metrics are recorded for
+    /// these services.
     public static final List<ServiceDescriptor> DESCRIPTORS =
-            Stream.concat(API.stream(), Stream.of(HealthGrpc.getServiceDescriptor())).toList();
+            Stream.concat(
+                            API.stream(),
+                            Stream.of(
+                                    HealthGrpc.getServiceDescriptor(),
+                                    AdminGrpc.getServiceDescriptor()))
+                    .toList();
 
     private EtcdServices() {}
 }

@@ -7,8 +7,10 @@ import io.grpc.ServiceDescriptor;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmRequest.AlarmAction;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 class RequiredRoleTest {
     /// A method that is added to the API is root's until somebody decides otherwise.
@@ -36,7 +38,11 @@ class RequiredRoleTest {
                         "etcdserverpb.Maintenance/HashKV",
                         "etcdserverpb.Maintenance/Snapshot",
                         "etcdserverpb.Maintenance/MoveLeader",
-                        "etcdserverpb.Maintenance/Downgrade");
+                        "etcdserverpb.Maintenance/Downgrade",
+                        "lattice.admin.v1.Admin/BackupStatus",
+                        "lattice.admin.v1.Admin/RequestBackup",
+                        "lattice.admin.v1.Admin/DescribeImport",
+                        "lattice.admin.v1.Admin/ImportHistory");
     }
 
     @Test

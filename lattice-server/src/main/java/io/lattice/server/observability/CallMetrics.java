@@ -13,6 +13,7 @@ import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.prometheus.client.Collector;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -130,8 +131,9 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
             return name.replaceAll("([a-z])([A-Z])", "$1_$2").toLowerCase(Locale.ROOT);
         }
 
+        /// Returns whether the method belongs to etcd's API. Unknown methods count as etcd's.
         private boolean isEtcd() {
-            return !service.startsWith("grpc.");
+            return !service.startsWith("grpc.") && !service.startsWith("lattice.");
         }
     }
 

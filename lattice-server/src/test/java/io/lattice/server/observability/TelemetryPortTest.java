@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.codahale.metrics.MetricRegistry;
+
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
@@ -13,6 +14,11 @@ import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.metrics.LibraryMetrics;
 import io.lattice.raft.metrics.PeerLink;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,9 +33,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 class TelemetryPortTest {
     private final List<String> ended = new ArrayList<>();
@@ -109,6 +112,17 @@ class TelemetryPortTest {
                 .doesNotContain("request_duration_seconds_count{operation=\"watch\"");
         assertThat(calls.totals().errors()).isEqualTo(2);
         assertThat(ended).contains("etcdserverpb.KV/Put OK", "made.Up/Name UNIMPLEMENTED");
+    }
+
+    @Test
+    void latticesOwnCallsAreCountedButNotAsEtcds() throws Exception {
+        call("lattice.admin.v1.Admin/RequestBackup", Status.FAILED_PRECONDITION);
+
+        assertThat(get("/metrics").body())
+                .contains(
+                        "grpc_server_handled_total{grpc_service=\"lattice.admin.v1.Admin\",grpc_method=\"RequestBackup\",grpc_type=\"unary\",grpc_code=\"FailedPrecondition\",} 1.0")
+                .doesNotContain("FAILED_PRECONDITION", "request_backup");
+        assertThat(calls.totals().errors()).isZero();
     }
 
     @Test
