@@ -1,6 +1,7 @@
 """Starts and stops the clusters that are measured."""
 
 import base64
+import contextlib
 import json
 import os
 import pathlib
@@ -10,6 +11,7 @@ import subprocess
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 
 import certificates
 import placement
@@ -125,8 +127,9 @@ class LatticeCluster:
 
     name = "lattice"
 
-    def __init__(self, root, directory, base_port, secured) -> None:
-        """secured: mutual TLS on all ports."""
+    def __init__(self, root, directory, base_port, secured, variables=None) -> None:
+        """secured: mutual TLS on all ports. variables: further environment variables of the nodes."""
+        self._variables = variables or {}
         self.client_files = certificates.ClientFiles.of(directory / "tls") if secured else None
         self._script = root / "scripts" / "cluster"
         self._program = root / "dist" / "lattice" / "bin" / "lattice"
@@ -158,7 +161,8 @@ class LatticeCluster:
         log_path = self._directory.with_name("lattice-cluster.log")
         with log_path.open("a", encoding="utf-8") as log:
             command = [self._script, verb, "--dir", str(self._directory), *more]
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False)
+            done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False,
+                                  env={**os.environ, **self._variables})
         if done.returncode != 0:
             raise ClusterError(f"scripts/cluster {verb} failed with {done.returncode}; see {log_path}")
 
@@ -270,6 +274,18 @@ class PlacedCluster:
             shutil.rmtree(self._directory, ignore_errors=True)
 
 
+@contextlib.contextmanager
+def running(cluster: EtcdCluster | LatticeCluster) -> Iterator[EtcdCluster | LatticeCluster]:
+    """Starts a cluster and stops it. After a failure, its data and logs stay."""
+    failed = True
+    try:
+        cluster.start()
+        yield cluster
+        failed = False
+    finally:
+        cluster.stop(failed)
+
+
 def version_of(program):
     """What the program lattice says of itself."""
     try:
@@ -279,7 +295,7 @@ def version_of(program):
     return " ".join(answer.stdout.split())
 
 
-def end(servers):
+def end(servers) -> None:
     for server in servers:
         server.terminate()
     for server in servers:
@@ -300,7 +316,7 @@ def put(endpoint, key, value):
         raise ClusterError(f"can't put {key} to {endpoint}: {error}") from error
 
 
-def text_of(url):
+def text_of(url: str) -> str:
     try:
         with urllib.request.urlopen(url, timeout=10) as answer:
             return answer.read().decode("utf-8")
@@ -321,7 +337,7 @@ def is_healthy(endpoint, client_files):
         return False
 
 
-def require_free(port):
+def require_free(port: int) -> None:
     if socket_inode(port) is not None:
         raise ClusterError(f"port {port} is in use; --base-port chooses others")
 

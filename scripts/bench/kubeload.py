@@ -9,6 +9,8 @@ from typing import TypedDict
 import clusters
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# The average size of the objects of `fill`.
+OBJECT_BYTES = 2530
 
 
 class Result(TypedDict):

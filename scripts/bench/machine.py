@@ -19,6 +19,12 @@ def facts(directory) -> dict[str, object]:
     }
 
 
+def describe(known: dict[str, object]) -> str:
+    """Two sentences about these `facts`, to which `stolen_percent` was added."""
+    return (f"{known['cores']} processors of {known['processor']}, shared with the load generator. An fsync takes "
+            f"{known['fsync_p50_us']} µs, and the host took {known['stolen_percent']} % of the time.")
+
+
 def ticks() -> tuple[int, int]:
     """The processors' time so far, and how much of it a virtual machine's host gave to others."""
     times = [int(part) for part in pathlib.Path("/proc/stat").read_text(encoding="utf-8").split()[1:9]]

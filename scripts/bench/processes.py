@@ -12,7 +12,7 @@ import time
 ANSWER_SECONDS = 120
 
 
-def cpu_seconds(pid):
+def cpu_seconds(pid: int) -> float:
     """The CPU time of a process so far, threads that ended included, in the kernel's resolution of its scheduler.
 
     The clock is that of clock_getcpuclockid(3), for which Python has no function: the id's complement, shifted over the
