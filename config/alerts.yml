@@ -133,6 +133,67 @@ groups:
             The tenant's writes fail. Delete keys, compact and defragment, and then run `etcdctl alarm disarm`.
           runbook_url: docs/troubleshooting.md#latticenospace
 
+      # Every node reports a backup from its own replica. A node that serves no linearizable reads may have an outdated
+      # one, so the next three rules ignore it.
+      - alert: LatticeBackupLags
+        expr: |
+          max by (job, tenant) (
+            lattice_backup_lag_seconds > lattice_backup_interval_seconds + 60
+              and lattice_backup_base_timestamp_seconds > 0
+              unless on (job, instance) max_over_time(lattice_lin_bound_can_linearize[1m]) == 0
+          )
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The backup of tenant {{ $labels.tenant }} is {{ $value | humanizeDuration }} behind"
+          description: >-
+            Losing the cluster now would lose the changes of that time. `lattice backup status` shows the last failure.
+          runbook_url: docs/troubleshooting.md#latticebackuplags
+
+      - alert: LatticeBackupFailing
+        expr: |
+          max by (job, tenant) (
+            lattice_backup_failing == 1
+              unless on (job, instance) max_over_time(lattice_lin_bound_can_linearize[1m]) == 0
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Attempts to back up tenant {{ $labels.tenant }} fail"
+          description: "The leader cannot write a segment or a base. `lattice backup status` shows the reason."
+          runbook_url: docs/troubleshooting.md#latticebackupfailing
+
+      # The hour is for a first base. Raise it if your bases take longer.
+      - alert: LatticeBackupNotRestorable
+        expr: |
+          min by (job, tenant) (
+            lattice_backup_restorable == 0
+              unless on (job, instance) max_over_time(lattice_lin_bound_can_linearize[1m]) == 0
+          )
+        for: 1h
+        labels:
+          severity: critical
+        annotations:
+          summary: "The newest revisions of tenant {{ $labels.tenant }} cannot be restored"
+          description: >-
+            The backup has had no usable base for an hour. `lattice backup status` shows whether it fails, or waits for
+            the upgrade of a member.
+          runbook_url: docs/troubleshooting.md#latticebackupnotrestorable
+
+      - alert: LatticeBackupGap
+        expr: |
+          time() - max by (job, tenant) (lattice_backup_gap_timestamp_seconds > 0) < 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup of tenant {{ $labels.tenant }} has a gap"
+          description: >-
+            Compacted history was dropped {{ $value | humanizeDuration }} ago, before it was backed up. The revisions
+            from there to the next base cannot be restored.
+          runbook_url: docs/troubleshooting.md#latticebackupgap
+
       - alert: LatticeTenantThrottled
         expr: sum by (job, tenant) (rate(lattice_quota_throttled_total[5m])) > 0
         for: 15m

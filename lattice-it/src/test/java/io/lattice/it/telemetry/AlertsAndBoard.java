@@ -1,6 +1,7 @@
 package io.lattice.it.telemetry;
 
 import io.lattice.it.cluster.Tools;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +53,13 @@ final class AlertsAndBoard {
         Set<String> metrics = new TreeSet<>();
         boardExpressions().forEach(expression -> addMetrics(expression, metrics));
         return metrics;
+    }
+
+    /// The metrics of backups that the rules or the board use.
+    static Set<String> backupMetrics() throws IOException {
+        Set<String> metrics = metricsOfRules();
+        metrics.addAll(metricsOfBoard());
+        return namesIn(metrics, "lattice_backup_");
     }
 
     /// The board's expressions, with something put in for Grafana's variables.

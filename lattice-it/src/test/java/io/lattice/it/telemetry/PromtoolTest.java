@@ -4,13 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Tools;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Prometheus' own checker reads the alert rules and the board's expressions.
 class PromtoolTest {
@@ -44,25 +46,109 @@ class PromtoolTest {
 
     @Test
     void aStalledRevisionIsReportedButAnIdleTenantIsNot() throws IOException {
-        Path test =
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_kv_revision{job="well",tenant="idle"}', values: 5+0x30}
+                    - {series: 'lattice_kv_revision{job="well",tenant="busy"}', values: 5+9x30}
+                    - {series: 'lattice_kv_revision{job="stuck",tenant="busy"}', values: 5+0x30}
+                    - {series: 'lattice_adapter_etcd_requests_total{job="well",operation="put"}', values: 0+9x30}
+                    - {series: 'lattice_adapter_etcd_requests_total{job="stuck",operation="put"}', values: 0+9x30}
+                  promql_expr_test:
+                    - expr: count by (job) (ALERTS{alertname="LatticeRevisionStalled",alertstate="firing"})
+                      eval_time: 25m
+                      exp_samples: [{labels: '{job="stuck"}', value: 1}]
+                """);
+    }
+
+    @Test
+    void aLaggingBackupIsReportedButNotAnIdleTenantALongIntervalOrAFirstBase() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_backup_lag_seconds{tenant="stuck"}', values: 0+60x10}
+                    - {series: 'lattice_backup_lag_seconds{tenant="idle"}', values: 0x10}
+                    - {series: 'lattice_backup_lag_seconds{tenant="hourly"}', values: 0+60x10}
+                    - {series: 'lattice_backup_lag_seconds{tenant="first"}', values: 0+60x10}
+                    - {series: 'lattice_backup_interval_seconds{tenant="stuck"}', values: 10x10}
+                    - {series: 'lattice_backup_interval_seconds{tenant="idle"}', values: 10x10}
+                    - {series: 'lattice_backup_interval_seconds{tenant="hourly"}', values: 3600x10}
+                    - {series: 'lattice_backup_interval_seconds{tenant="first"}', values: 10x10}
+                    - {series: 'lattice_backup_base_timestamp_seconds{tenant="stuck"}', values: 1x10}
+                    - {series: 'lattice_backup_base_timestamp_seconds{tenant="idle"}', values: 1x10}
+                    - {series: 'lattice_backup_base_timestamp_seconds{tenant="hourly"}', values: 1x10}
+                    - {series: 'lattice_backup_base_timestamp_seconds{tenant="first"}', values: 0x10}
+                  promql_expr_test:
+                    - expr: count by (alertname, tenant) (ALERTS{alertstate="firing"})
+                      eval_time: 5m
+                      exp_samples: [{labels: '{alertname="LatticeBackupLags",tenant="stuck"}', value: 1}]
+                """);
+    }
+
+    @Test
+    void failuresAndAMissingBaseAreReportedOnlyIfTheyLast() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_backup_failing{tenant="denied"}', values: 1x70}
+                    - {series: 'lattice_backup_failing{tenant="hiccup"}', values: 0x27 1x2 0x39}
+                    - {series: 'lattice_backup_restorable{tenant="waiting"}', values: 0x70}
+                    - {series: 'lattice_backup_restorable{tenant="first"}', values: 0x40 1x29}
+                  promql_expr_test:
+                    - expr: count by (alertname, tenant) (ALERTS{alertstate="firing"})
+                      eval_time: 30m
+                      exp_samples: [{labels: '{alertname="LatticeBackupFailing",tenant="denied"}', value: 1}]
+                    - expr: count by (tenant) (ALERTS{alertname="LatticeBackupNotRestorable",alertstate="firing"})
+                      eval_time: 65m
+                      exp_samples: [{labels: '{tenant="waiting"}', value: 1}]
+                """);
+    }
+
+    @Test
+    void aGapIsReportedForAnHour() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_backup_gap_timestamp_seconds{tenant="whole"}', values: 0x70}
+                    - {series: 'lattice_backup_gap_timestamp_seconds{tenant="broken"}', values: _x5 300x65}
+                  promql_expr_test:
+                    - expr: count by (alertname, tenant) (ALERTS{alertstate="firing"})
+                      eval_time: 6m
+                      exp_samples: [{labels: '{alertname="LatticeBackupGap",tenant="broken"}', value: 1}]
+                    - {expr: ALERTS, eval_time: 66m, exp_samples: []}
+                """);
+    }
+
+    @Test
+    void theOutdatedBackupStateOfACutOffNodeIsIgnored() throws IOException {
+        assertRules(
+                """
+                - interval: 30s
+                  input_series:
+                    - {series: 'lattice_lin_bound_can_linearize{instance="cut"}', values: 1 0x140}
+                    - {series: 'lattice_backup_lag_seconds{instance="cut"}', values: 0+30x140}
+                    - {series: 'lattice_backup_interval_seconds{instance="cut"}', values: 10x140}
+                    - {series: 'lattice_backup_base_timestamp_seconds{instance="cut"}', values: 1x140}
+                    - {series: 'lattice_backup_failing{instance="cut"}', values: 1x140}
+                    - {series: 'lattice_backup_restorable{instance="cut"}', values: 0x140}
+                  promql_expr_test:
+                    - expr: count by (alertname) (last_over_time(ALERTS{alertstate="firing"}[70m]))
+                      eval_time: 70m
+                      exp_samples: [{labels: '{alertname="LatticeCannotLinearize"}', value: 1}]
+                """);
+    }
+
+    /// Runs a list of promtool's test cases against the alert rules.
+    private void assertRules(String tests) throws IOException {
+        Path file =
                 Files.writeString(
                         directory.resolve("test.yml"),
-                        """
-                        rule_files: ['%s']
-                        tests:
-                          - interval: 1m
-                            input_series:
-                              - {series: 'lattice_kv_revision{job="well",tenant="idle"}', values: 5+0x30}
-                              - {series: 'lattice_kv_revision{job="well",tenant="busy"}', values: 5+9x30}
-                              - {series: 'lattice_kv_revision{job="stuck",tenant="busy"}', values: 5+0x30}
-                              - {series: 'lattice_adapter_etcd_requests_total{job="well",operation="put"}', values: 0+9x30}
-                              - {series: 'lattice_adapter_etcd_requests_total{job="stuck",operation="put"}', values: 0+9x30}
-                            promql_expr_test:
-                              - expr: count by (job) (ALERTS{alertname="LatticeRevisionStalled",alertstate="firing"})
-                                eval_time: 25m
-                                exp_samples: [{labels: '{job="stuck"}', value: 1}]
-                        """
-                                .formatted(AlertsAndBoard.alerts().toAbsolutePath()));
+                        "rule_files: ['%s']\ntests:\n%s"
+                                .formatted(AlertsAndBoard.alerts().toAbsolutePath(), tests));
 
         Command.Result tested =
                 Command.run(
@@ -71,7 +157,7 @@ class PromtoolTest {
                                 Tools.pinned("promtool").toString(),
                                 "test",
                                 "rules",
-                                test.toString()));
+                                file.toString()));
 
         assertThat(tested.exit()).as(tested.toString()).isZero();
     }

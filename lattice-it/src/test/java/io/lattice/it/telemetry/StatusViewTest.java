@@ -6,12 +6,14 @@ import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 
 /// The status view in a real browser: Chromium loads it from a node and says what stands on the page.
 class StatusViewTest {
@@ -34,6 +36,7 @@ class StatusViewTest {
                 .contains("<h1 id=\"title\">Node " + name + "</h1>")
                 .contains(name + " (this node)")
                 .contains("<th scope=\"row\">default</th>")
+                .contains("<td>off</td>")
                 .contains("refreshed every 2 s")
                 .contains("role=\"alert\" hidden=\"\"");
     }

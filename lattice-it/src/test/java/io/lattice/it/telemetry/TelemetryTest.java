@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
@@ -16,15 +17,17 @@ import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What three real nodes serve on their metrics ports.
 class TelemetryTest {
@@ -120,6 +123,11 @@ class TelemetryTest {
                         "grpc_server_handled_total");
         followers.add("lattice_replication_lag_entries");
         assertThat(followers).containsAll(AlertsAndBoard.namesIn(leaders, "lattice_"));
+    }
+
+    @Test
+    void aClusterWithoutBackupHasNoBackupMetrics() {
+        assertThat(Scrape.get(url(leader) + "/metrics")).doesNotContain("lattice_backup_");
     }
 
     @Test
@@ -249,6 +257,8 @@ class TelemetryTest {
     @Test
     void rulesAndBoardUseNothingThatIsNotServed() throws Exception {
         Set<String> served = new TreeSet<>(scrape(leader).names());
+        // BackupMetricsTest checks these, on a node that has a backup.
+        served.addAll(AlertsAndBoard.backupMetrics());
 
         assertThat(served)
                 .containsAll(AlertsAndBoard.metricsOfRules())

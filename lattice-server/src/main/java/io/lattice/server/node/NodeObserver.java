@@ -1,5 +1,6 @@
 package io.lattice.server.node;
 
+import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.MemberIds;
@@ -22,6 +23,10 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,8 +42,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Collects a node's current state into a [NodeSnapshot] for the metrics and the status page. A
 /// dedicated thread periodically runs the expensive checks: it probes whether linearizable reads
@@ -424,7 +427,7 @@ final class NodeObserver implements AutoCloseable {
                         new Stored(
                                 view.members(),
                                 tenants.get().of(group.name()).stream()
-                                        .map(t -> snapshot(view, t))
+                                        .map(t -> snapshot(group, view, t))
                                         .toList(),
                                 store.sizeBytes(),
                                 store.liveBytes(),
@@ -438,7 +441,7 @@ final class NodeObserver implements AutoCloseable {
         return lastStored.getOrDefault(group.name(), Stored.NOTHING);
     }
 
-    private NodeSnapshot.Tenant snapshot(ReadView view, Tenant tenant) {
+    private NodeSnapshot.Tenant snapshot(HostedGroup group, ReadView view, Tenant tenant) {
         Counted last = counted.get(tenant.name());
         return new NodeSnapshot.Tenant(
                 tenant.name(),
@@ -446,7 +449,8 @@ final class NodeObserver implements AutoCloseable {
                 Math.max(0, view.compactRevision(tenant.keyspace())),
                 last == null ? 0 : last.keys(),
                 tenant.meter().throttled(),
-                alarms(view.alarms(tenant.keyspace())));
+                alarms(view.alarms(tenant.keyspace())),
+                BackupStates.of(new HostedTenant(tenant, group.raft()), config.backup()));
     }
 
     private static Map<String, Long> alarms(List<AlarmMember> standing) {

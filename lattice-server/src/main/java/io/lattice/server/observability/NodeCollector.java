@@ -4,6 +4,7 @@ import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.observability.NodeSnapshot.Consensus;
 import io.lattice.server.observability.NodeSnapshot.Tenant;
 import io.prometheus.client.Collector;
+
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -28,6 +29,7 @@ final class NodeCollector extends Collector {
         consensus(families, snapshot);
         groups(families, snapshot);
         tenants(families, snapshot);
+        new BackupMetrics(families).add(snapshot.tenants());
         etcd.add(families, snapshot);
         families.histogram(
                 "lattice_wal_fsync_duration_seconds",

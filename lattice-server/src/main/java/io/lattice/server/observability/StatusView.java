@@ -2,7 +2,11 @@ package io.lattice.server.observability;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+
 import io.lattice.gateway.audit.VisibleText;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -13,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Produces the node's status page for operators: one static HTML page, and the JSON object that
 /// the page fetches every two seconds. The page computes rates itself from two successive readings
@@ -127,8 +130,26 @@ final class StatusView {
             object.put("compaction_floor", tenant.compactionFloor());
             object.put("keys", tenant.keys());
             object.put("throttled_total", tenant.throttled());
+            object.put("backup", backup(tenant.backup()));
             tenants.add(object);
         }
         return tenants;
+    }
+
+    /// Describes a backup. The page needs no login, so it omits the texts of failures, which name
+    /// the target.
+    private static Map<String, Object> backup(BackupState state) {
+        Map<String, Object> object = new LinkedHashMap<>();
+        switch (state) {
+            case BackupState.Off _, BackupState.Leftover _ -> object.put("state", "off");
+            case BackupState.Arriving _ -> object.put("state", "arriving");
+            case BackupState.On on -> {
+                object.put("state", word(on.backup().getState()));
+                object.put("revision", on.backup().getMark().getRevision());
+                object.put("lag_seconds", on.lagSeconds());
+                object.put("interval_seconds", on.interval().toSeconds());
+            }
+        }
+        return object;
     }
 }

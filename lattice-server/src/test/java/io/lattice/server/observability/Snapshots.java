@@ -6,10 +6,12 @@ import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Pictures of a node for tests.
 final class Snapshots {
@@ -77,7 +79,15 @@ final class Snapshots {
                 new NodeSnapshot.ControlPlane(CacheState.STALE, 12.5, 9, "sha256:00", true),
                 new NodeSnapshot.Storage(
                         2048, 1024, new QuotaSize(2048, 1024), 0, new Operations(5, 3, 1)),
-                List.of(new NodeSnapshot.Tenant("default", 42, 40, 5, 1, Map.of("CORRUPT", 1L))),
+                List.of(
+                        new NodeSnapshot.Tenant(
+                                "default",
+                                42,
+                                40,
+                                5,
+                                1,
+                                Map.of("CORRUPT", 1L),
+                                new BackupState.Off())),
                 6,
                 4,
                 new WatchCensus(9, 2, 30));
