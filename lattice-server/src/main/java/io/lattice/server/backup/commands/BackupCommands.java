@@ -26,6 +26,8 @@ public final class BackupCommands {
                         .addSubcommand(new BackupRestoreCommand(environment))
                         .addSubcommand(new BackupFollowCommand(environment)),
                 new CommandLine(new UndoCommand(environment)),
+                EncryptionCommands.keyring(),
+                EncryptionCommands.encryption(environment),
                 new CommandLine(new Tenants())
                         .addSubcommand(new TenantPromoteCommand(environment)));
     }
