@@ -1,6 +1,6 @@
 # Thin calls: what they do is in scripts/ and in the poms. Each prints what it is doing.
 
-.PHONY: help quickstart build build-release test test-faults robustness kubernetes fuzz lint outdated bench clean
+.PHONY: help quickstart demo-backup build build-release test test-faults robustness kubernetes fuzz lint outdated bench clean
 .DEFAULT_GOAL := help
 
 help: ## show this help
@@ -8,6 +8,9 @@ help: ## show this help
 
 quickstart: ## build, start three nodes with mTLS, write and read through etcdctl, leave them running
 	@scripts/quickstart
+
+demo-backup: ## show a backup, a mistake and its undo on the quickstart cluster
+	@scripts/demo-backup
 
 build: ## compile everything with all static analysis, and package the jars
 	@echo "==> building all modules"
