@@ -92,12 +92,18 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             new QueryExecutor(view).requireServing(tenant.keyspace());
             Keyspace state = view.keyspaces().get(tenant.keyspace());
             TimeMark first = marks.from(0);
+            long revision = marks.revisionAt(second, state.revision());
+            TimeMark next = marks.from(revision + 1);
+            boolean known =
+                    next == null
+                            || !TimeMarks.isFuture(
+                                    next.getSecond(), Instant.now().getEpochSecond());
             return DescribeHistoryResponse.newBuilder()
                     .setTenant(tenant.name())
                     .setRevision(state.revision())
                     .setCompactRevision(state.compactRevision())
                     .setTimeline(state.backup().getTimeline())
-                    .setRevisionAt(marks.revisionAt(second, state.revision()))
+                    .setRevisionAt(known ? revision : 0)
                     .setEarliestSecond(first == null ? 0 : first.getSecond() + 1)
                     .build();
         }

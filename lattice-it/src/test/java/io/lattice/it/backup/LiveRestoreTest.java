@@ -126,11 +126,16 @@ class LiveRestoreTest {
         primary.awaitSaved("default");
         standby.run("backup", "follow", "--from", folder("primary"), "--once").orThrow();
         primary.cluster().client(0).grantWithKeys(5, 600, "leased/", 2);
+        for (int i = 0; i < 8; i++) {
+            primary.put("default", "large", "x".repeat(100_000));
+        }
         primary.compact("default", primary.put("default", "k", "two"));
         Etcdctl etcdctl = Etcdctl.of(primary.cluster(), 0);
         etcdctl.run("user", "add", "root:secret").orThrow();
         etcdctl.run("auth", "enable").orThrow();
-        List<String> follow = standby.connected("backup", "follow", "--from", folder("primary"));
+        List<String> follow =
+                standby.connected(
+                        "backup", "follow", "--from", folder("primary"), "--user=root:secret");
 
         try (ServerProcess follower =
                 ServerProcess.start("follow", follow, Map.of(), CLUSTERS.directory("follow.log"))) {
@@ -148,15 +153,21 @@ class LiveRestoreTest {
                                     .out()
                                     .replaceAll("\\D", ""));
             standby.cluster().startNode(0);
-            standby.await(
-                    "default",
+            Await.until(
                     "the standby has caught up",
-                    found -> found.getRevision() == revision);
+                    LIMIT,
+                    () -> follower.logText().contains("is at revision " + revision),
+                    follower::logText);
             primary.cluster().kill(0);
             assertThatThrownBy(() -> standby.put("default", "k", "early"))
                     .hasMessageContaining("serves no clients yet");
 
-            assertThat(standby.run("tenant", "promote", "default").orThrow().out())
+            assertThat(standby.run("tenant", "promote", "default").err())
+                    .contains("user name is empty");
+            assertThat(
+                            standby.run("tenant", "promote", "default", "--user=root:secret")
+                                    .orThrow()
+                                    .out())
                     .contains("at revision " + (revision + 1_000_000_000));
 
             assertThat(follower.awaitExit(LIMIT)).as(follower::logText).isZero();

@@ -22,6 +22,7 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
+import io.lattice.statemachine.txn.Refusal;
 
 import org.jspecify.annotations.Nullable;
 
@@ -129,7 +130,9 @@ public final class EtcdClient implements AutoCloseable {
                 return answer;
             } catch (StatusRuntimeException e) {
                 long patience = reached ? PATIENCE_NANOS : FIRST_PATIENCE_NANOS;
-                if (!mayPass(e.getStatus()) || System.nanoTime() - began >= patience) {
+                boolean needsLogin = "".equals(token) && is(e, Refusal.USER_EMPTY);
+                if (!(needsLogin || mayPass(e.getStatus()))
+                        || System.nanoTime() - began >= patience) {
                     throw failure(e.getStatus(), e);
                 }
                 leave(tried);
@@ -159,24 +162,39 @@ public final class EtcdClient implements AutoCloseable {
         ClusterAddress.Login login = address.login();
         String held = token;
         if (login != null && held == null) {
-            held =
-                    AuthGrpc.newBlockingStub(channel)
-                            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-                            .authenticate(
-                                    AuthenticateRequest.newBuilder()
-                                            .setName(login.user())
-                                            .setPassword(login.password())
-                                            .build())
-                            .getToken();
+            held = logIn(channel, headers, login);
             token = held;
         }
-        if (held != null) {
+        if (held != null && !held.isEmpty()) {
             headers.put(TOKEN, held);
         }
         headers.put(WITH_LEADER, "true");
         return ClientInterceptors.intercept(
                 channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    /// Returns a token, or an empty string while authentication is disabled.
+    private static String logIn(Channel channel, Metadata headers, ClusterAddress.Login login) {
+        try {
+            return AuthGrpc.newBlockingStub(channel)
+                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                    .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                    .authenticate(
+                            AuthenticateRequest.newBuilder()
+                                    .setName(login.user())
+                                    .setPassword(login.password())
+                                    .build())
+                    .getToken();
+        } catch (StatusRuntimeException e) {
+            if (is(e, Refusal.AUTH_NOT_ENABLED)) {
+                return "";
+            }
+            throw e;
+        }
+    }
+
+    private static boolean is(StatusRuntimeException failure, Refusal refusal) {
+        return refusal.text().equals(failure.getStatus().getDescription());
     }
 
     public static boolean mayPass(Status status) {

@@ -42,7 +42,7 @@ final class CommandApplier {
         this.leases = lessor::exists;
         this.leaseOperations = new LeaseOperations(lessor, headers);
         this.authOperations = new AuthOperations(tokens, headers);
-        this.imports = new ImportOperations(lessor);
+        this.imports = new ImportOperations(lessor, tokens);
         this.access = new AccessChecks(lessor);
     }
 

@@ -5,9 +5,9 @@ import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.history.Boundary;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
-import io.lattice.proto.history.Users;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.lease.Lessor;
@@ -31,9 +31,11 @@ final class ImportOperations {
     private static final int TEXT_CHARS_MAX = 512;
 
     private final Lessor lessor;
+    private final TokenListener tokens;
 
-    ImportOperations(Lessor lessor) {
+    ImportOperations(Lessor lessor, TokenListener tokens) {
         this.lessor = lessor;
+        this.tokens = tokens;
     }
 
     /// Returns the reason to refuse a command for a keyspace that is being imported, or null.
@@ -42,8 +44,10 @@ final class ImportOperations {
             return null;
         }
         return switch (command.getOperationCase()) {
-            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, AUTH, BACKUP_MARK ->
+            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, BACKUP_MARK ->
                     Refusal.ARRIVING;
+            // The imported users protect the keyspace at once, so the importer may have to log in.
+            case AUTH -> command.getAuth().hasLogin() ? null : Refusal.ARRIVING;
             case LEASE_RENEW,
                     ALARM,
                     IMPORT_STEP,
@@ -155,10 +159,8 @@ final class ImportOperations {
                     lessor.importLease(
                             batch, keyspace, record.getLease().getId(), record.getLease().getTtl());
             case USERS -> {
-                Users users = record.getUsers();
-                batch.setAuth(
-                        keyspace, UserRecords.state(users.toBuilder().clearEnabled().build()));
-                residence.setAuthEnabled(users.getEnabled());
+                batch.setAuth(keyspace, UserRecords.state(record.getUsers()));
+                tokens.takenAll(keyspace);
             }
             case BOUNDARY -> {
                 Boundary boundary = record.getBoundary();
@@ -192,9 +194,6 @@ final class ImportOperations {
         if (bump > 0) {
             batch.raiseRevision(keyspace, before.revision() + bump);
             batch.compact(keyspace, before.revision() + bump);
-        }
-        if (known.getAuthEnabled()) {
-            batch.setAuth(keyspace, before.auth().enable());
         }
         lessor.startImported(batch, keyspace);
         batch.setResidence(keyspace, known.toBuilder().setState(Residence.State.SERVING).build());

@@ -18,6 +18,9 @@ import java.util.Arrays;
 /// One thread owns an instance, and closes it before it releases the store.
 public final class TimeMarks implements AutoCloseable {
 
+    /// How far the clocks of two machines may differ.
+    private static final long SKEW_SECONDS = 60;
+
     private final int keyspace;
     private final Cursor marks;
 
@@ -33,6 +36,12 @@ public final class TimeMarks implements AutoCloseable {
 
     static void put(WriteBuffer buffer, int keyspace, long revision, long second) {
         KeyspaceRecords.putCounter(buffer, KeyCodec.timeMark(keyspace, revision), second);
+    }
+
+    /// Returns whether a mark comes from a clock that had jumped ahead. Marks never go backwards,
+    /// so the revisions from that mark on may have been made at any time since.
+    public static boolean isFuture(long markedSecond, long nowSecond) {
+        return markedSecond > nowSecond + SKEW_SECONDS;
     }
 
     /// Returns the first mark at or after a revision, or null if there is none.

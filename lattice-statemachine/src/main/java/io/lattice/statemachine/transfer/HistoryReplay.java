@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 public final class HistoryReplay implements HistorySink {
 
     /// The TTL of a lease that ended before any of its keys was exported.
-    static final long UNKNOWN_TTL_SECONDS = 2;
+    public static final long UNKNOWN_TTL_SECONDS = 2;
 
     private final HistoryWriter writer;
     private final HistoryOrder order;

@@ -220,7 +220,7 @@ class ImportTest {
     }
 
     @Test
-    void authenticationIsEnabledOnlyWhenTheKeyspaceOpens() {
+    void importedUsersProtectTheKeyspaceBeforeItOpens() {
         try (StoreDriver driver = StoreDriver.create(root)) {
             Users.Builder users =
                     Users.newBuilder()
@@ -236,9 +236,6 @@ class ImportTest {
                                     HistoryRecord.newBuilder().setUsers(users).build(),
                                     boundary(1))));
             driver.restart();
-            assertThat(driver.store().keyspaces().get(KEYSPACE).auth().enabled()).isFalse();
-
-            open(driver, 0);
 
             AuthState auth = driver.store().keyspaces().get(KEYSPACE).auth();
             assertThat(auth.enabled()).isTrue();

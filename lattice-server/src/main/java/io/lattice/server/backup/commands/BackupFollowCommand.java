@@ -76,8 +76,9 @@ final class BackupFollowCommand implements Callable<Integer> {
                         TenantRestore.ofBackup(
                                 archive, name, timelineId, new Target.Latest(), importer, progress);
             }
-            Standby standby = new Standby(archive, importer, out);
+            Standby standby = new Standby(archive, importer, timelineId != null, out);
             if (once && standby.catchUp()) {
+                standby.requireNoLaterTimeline();
                 return ExitCode.OK;
             }
             standby.follow();

@@ -26,7 +26,7 @@ import java.util.concurrent.Callable;
         sortOptions = false,
         description = {
             "List the tenants and timelines of a backup, and the spans that can be restored.",
-            "It reads only the names of the objects. The timeline that was written last comes last."
+            "It reads only the names of the objects. The timeline that began last comes last."
         })
 final class BackupListCommand implements Callable<Integer> {
 

@@ -103,6 +103,14 @@ final class BackupNowCommand implements Callable<Integer> {
         BackupMark mark = found.getMark();
         String failure = BackupStatusCommand.failure(mark);
         if (mark.getServedRequests() >= requested.getRequests()
+                && mark.getTimeline().isEmpty()
+                && found.getState() == TenantBackup.State.EMPTY) {
+            spec.commandLine()
+                    .getOut()
+                    .printf("lattice: tenant %s has never stored anything%n", found.getTenant());
+            return true;
+        }
+        if (mark.getServedRequests() >= requested.getRequests()
                 && found.getRestorable()
                 && (!base || mark.getBase().getSequence() >= mark.getRequestedBase())) {
             spec.commandLine()

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.commands;
 
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
 import io.lattice.server.backup.restore.Importer;
@@ -57,6 +56,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
             description =
                     "The tenant in the backup (default: all with --data-dir, else the only one).")
     private @Nullable String tenant;
+
+    @Option(
+            names = "--skip-tenant",
+            paramLabel = "NAME",
+            split = ",",
+            description = "With --data-dir: restore all tenants except these.")
+    private List<String> skipped = new ArrayList<>();
 
     @Option(
             names = "--timeline",
@@ -156,8 +162,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     "--bump-revision and --mark-compacted: found %d and %s; allowed a number above 0 with --mark-compacted, or neither"
                             .formatted(bump, markCompacted));
         }
-        if (dataDirectory == null && (singleGroup || !groups.isEmpty())) {
-            throw misused("--group and --single-group go with --data-dir only");
+        if (dataDirectory == null && (singleGroup || !groups.isEmpty() || !skipped.isEmpty())) {
+            throw misused("--group, --single-group and --skip-tenant go with --data-dir only");
         }
         if (source.file() != null && (into == null || at != null || revision != null)) {
             throw misused(
@@ -188,12 +194,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
             throws IOException {
         DataDirectory.requireUsable(directory);
         try (Archive archive = source.open(environment)) {
-            List<String> tenants =
-                    revision != null || timelineId != null
-                            ? List.of(archive.onlyTenant(tenant))
-                            : archive.tenants(tenant);
             Map<String, List<Restore>> byGroup = new TreeMap<>();
-            for (String name : tenants) {
+            for (String name : tenants(archive)) {
                 Restore restore = plan(archive, name, target, progress);
                 byGroup.computeIfAbsent(
                                 singleGroup ? StandaloneManifest.GROUP : restore.group(),
@@ -220,6 +222,20 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
     }
 
+    private List<String> tenants(Archive archive) throws IOException {
+        if (revision != null || timelineId != null) {
+            return List.of(archive.onlyTenant(tenant));
+        }
+        List<String> all = archive.tenants(tenant);
+        List<String> wanted = all.stream().filter(name -> !skipped.contains(name)).toList();
+        if (!all.containsAll(skipped) || wanted.isEmpty()) {
+            throw new IOException(
+                    "--skip-tenant: found %s; allowed some of %s, but not all"
+                            .formatted(skipped, all));
+        }
+        return wanted;
+    }
+
     private List<String> toFile(Path file, Target target, Progress progress) throws IOException {
         if (Files.exists(file) || !Files.isDirectory(file.toAbsolutePath().resolveSibling(""))) {
             throw new IOException(
@@ -238,7 +254,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     private Restore plan(Archive archive, String name, Target target, Progress progress)
             throws IOException {
         Restore restore = archive.plan(name, timelineId, target);
-        int timelines = Catalog.timelineIds(archive.store(), name).size();
+        int timelines = archive.timelines(name, null).size();
         if (timelineId == null && timelines > 1) {
             progress.warn(
                     "tenant %s has %d timelines, and %s is restored. lattice backup list shows them, and --timeline chooses another"

@@ -7,6 +7,7 @@ import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.mvcc.TimeMarks;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -59,6 +60,15 @@ final class BackupStatusCommand implements Callable<Integer> {
             out.println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
         } else {
             print(status, out);
+        }
+        for (TenantBackup tenant : status.getTenantsList()) {
+            if (TimeMarks.isFuture(tenant.getChangedSecond(), status.getSecond())) {
+                spec.commandLine()
+                        .getErr()
+                        .printf(
+                                "lattice: warning: tenant %s: a leader's clock said %s. Until then, newer points can be restored only by revision%n",
+                                tenant.getTenant(), Moments.format(tenant.getChangedSecond()));
+            }
         }
         problems.forEach(problem -> spec.commandLine().getErr().println("lattice: " + problem));
         return problems.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;

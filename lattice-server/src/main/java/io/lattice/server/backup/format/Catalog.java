@@ -33,7 +33,7 @@ public final class Catalog {
                 .toList();
     }
 
-    /// Returns a tenant's timelines that have objects. The one that was written last comes last.
+    /// Returns a tenant's timelines that have objects. The one that began last comes last.
     public static List<Timeline> timelines(ObjectStore store, String tenant) throws IOException {
         List<Timeline> timelines = new ArrayList<>();
         for (TimelineId id : timelineIds(store, tenant)) {
@@ -43,8 +43,8 @@ public final class Catalog {
             }
         }
         timelines.sort(
-                Comparator.<Timeline>comparingLong(timeline -> timeline.objects().last().second())
-                        .thenComparingLong(timeline -> timeline.objects().first().second()));
+                Comparator.<Timeline>comparingInt(timeline -> timeline.id().ordinal())
+                        .thenComparingLong(timeline -> timeline.objects().last().second()));
         return timelines;
     }
 

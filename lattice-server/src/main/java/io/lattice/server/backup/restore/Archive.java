@@ -2,6 +2,7 @@ package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
@@ -51,7 +52,7 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
         return tenants.getFirst();
     }
 
-    /// Returns a tenant's timelines. The one that was written last comes last.
+    /// Returns a tenant's timelines. The one that began last comes last.
     ///
     /// @param id the one timeline that is wanted, or null for all
     public List<Timeline> timelines(String tenant, @Nullable String id) throws IOException {
@@ -91,19 +92,24 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
         if (timelines.isEmpty()) {
             throw new IOException("tenant %s: found no objects at %s".formatted(tenant, location));
         }
-        return timelines.reversed().stream()
-                .filter(timeline -> covers(timeline, target))
-                .findFirst()
-                .orElse(target instanceof Target.Time ? timelines.getFirst() : timelines.getLast());
+        int chosen = timelines.size() - 1;
+        while (chosen > 0 && precedes(target, timelines.get(chosen), timelines.get(chosen - 1))) {
+            chosen--;
+        }
+        return timelines.get(chosen);
     }
 
-    private static boolean covers(Timeline timeline, Target target) {
+    /// Returns whether a target lies before a timeline began. If the beginning was pruned, that is
+    /// known only for a time at which the earlier timeline was still written.
+    private static boolean precedes(Target target, Timeline timeline, Timeline earlier) {
+        ObjectName first = timeline.objects().first();
+        boolean pruned = first.sequence() > 1;
         return switch (target) {
-            case Target.Latest _ -> true;
-            case Target.Time(var second) -> timeline.objects().first().second() <= second;
-            case Target.Revision(var revision) ->
-                    timeline.objects().stream()
-                            .anyMatch(name -> new Point(name.sequence(), revision).isIn(name));
+            case Target.Latest _ -> false;
+            case Target.Revision(var revision) -> !pruned && revision < first.revision();
+            case Target.Time(var second) ->
+                    second < first.second()
+                            && (!pruned || second <= earlier.objects().last().second());
         };
     }
 

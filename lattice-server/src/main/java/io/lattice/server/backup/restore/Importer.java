@@ -4,13 +4,16 @@ import io.lattice.proto.admin.DescribeImportRequest;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
 import io.lattice.proto.command.ImportStep;
+import io.lattice.proto.history.Boundary;
 import io.lattice.proto.history.HistoryRecord;
+import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.PortableChanges;
 import io.lattice.statemachine.transfer.HistoryExport;
+import io.lattice.statemachine.transfer.HistoryReplay;
 import io.lattice.statemachine.transfer.HistorySink;
 import io.lattice.statemachine.txn.Refusal;
 
@@ -38,6 +41,10 @@ public final class Importer {
     private final long id = new SecureRandom().nextLong();
     private final List<HistoryRecord> part = new ArrayList<>();
     private int partBytes;
+
+    /// The revision of the last change in the part.
+    private long partRevision;
+
     private ImportState state = ImportState.getDefaultInstance();
 
     /// Creates an importer that does not know the tenant's state yet.
@@ -52,8 +59,7 @@ public final class Importer {
 
     /// Fetches the tenant's state, and drops the records that were not sent yet.
     public ImportState refresh() throws IOException, InterruptedException {
-        part.clear();
-        partBytes = 0;
+        clearPart();
         state =
                 cluster.admin(admin ->
                         admin.describeImport(
@@ -110,10 +116,47 @@ public final class Importer {
                 .all();
     }
 
+    /// Returns a sink for a segment. Each of its revisions is a state that the tenant really had, so
+    /// parts end with a boundary where they can. A standby can then be promoted although the rest
+    /// of the segment is lost.
+    HistorySink segmentSink(String position) {
+        HistorySink sink = sink(position);
+        HistorySink unfinished = sink("");
+        return record -> {
+            long revision =
+                    record.hasTime()
+                            ? record.getTime().getRevision()
+                            : record.getChange().getRevision();
+            if (partRevision > 0
+                    && revision > partRevision
+                    && partBytes + record.getSerializedSize() > PART_BYTES / 2) {
+                unfinished.accept(
+                        HistoryRecord.newBuilder()
+                                .setBoundary(
+                                        Boundary.newBuilder()
+                                                .setRevision(partRevision)
+                                                .setCompactRevision(Revision.NEVER_COMPACTED))
+                                .build());
+            }
+            sink.accept(withLeaseTtl(record));
+        };
+    }
+
+    /// Gives a change the lease that it needs at a boundary within its segment.
+    private static HistoryRecord withLeaseTtl(HistoryRecord record) {
+        KeyChange change = record.getChange();
+        return change.getLease() == 0 || change.getLeaseTtl() > 0
+                ? record
+                : record.toBuilder()
+                        .setChange(
+                                change.toBuilder().setLeaseTtl(HistoryReplay.UNKNOWN_TTL_SECONDS))
+                        .build();
+    }
+
     /// Returns a sink for records that end with a boundary.
     ///
     /// @param position what the tenant remembers together with that boundary
-    HistorySink sink(String position) {
+    private HistorySink sink(String position) {
         return record -> {
             try {
                 add(record, position);
@@ -127,11 +170,15 @@ public final class Importer {
     private void add(HistoryRecord record, String position)
             throws IOException, InterruptedException {
         if (!isImported(record)) {
-            if (partBytes > 0 && partBytes + record.getSerializedSize() > PART_BYTES) {
+            // The boundary travels with the users, who may shut this importer out.
+            if (partBytes > 0
+                    && !record.hasBoundary()
+                    && partBytes + record.getSerializedSize() > PART_BYTES) {
                 send("");
             }
             part.add(record);
             partBytes += record.getSerializedSize();
+            partRevision = Math.max(partRevision, record.getChange().getRevision());
         }
         if (record.hasBoundary()) {
             send(position);
@@ -154,8 +201,7 @@ public final class Importer {
                                         .setImporter(id)
                                         .addAllRecords(part)
                                         .setPosition(position)));
-        part.clear();
-        partBytes = 0;
+        clearPart();
     }
 
     /// Lets the tenant serve clients. If another process is importing, it waits for a boundary.
@@ -181,5 +227,11 @@ public final class Importer {
     private void step(ImportStep.Builder step) throws IOException, InterruptedException {
         ImportRequest request = ImportRequest.newBuilder().setTenant(tenant).setStep(step).build();
         state = cluster.admin(admin -> admin.importHistory(request));
+    }
+
+    private void clearPart() {
+        part.clear();
+        partBytes = 0;
+        partRevision = 0;
     }
 }

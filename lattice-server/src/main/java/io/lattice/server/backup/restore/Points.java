@@ -1,15 +1,18 @@
 package io.lattice.server.backup.restore;
 
+import io.lattice.proto.history.TimeMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.mvcc.TimeMarks;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -19,9 +22,6 @@ import java.util.Set;
 
 /// Finds the [Point] that a [Target] means in a timeline, and words the errors if there is none.
 record Points(ObjectStore store, Timeline timeline) {
-
-    /// How long after its time was read an entry may be applied.
-    private static final long LATE_SECONDS = 10;
 
     Point of(Target target) throws IOException {
         return switch (target) {
@@ -72,9 +72,6 @@ record Points(ObjectStore store, Timeline timeline) {
                 // A change can enter the log just before one segment and be in the next.
                 reached.add(segment);
                 revision = segment.revision();
-                if (segment.second() > second + LATE_SECONDS) {
-                    return revision;
-                }
             } else if (name.revision() > revision) {
                 throw notAt(second, revision);
             }
@@ -89,7 +86,7 @@ record Points(ObjectStore store, Timeline timeline) {
 
     /// Returns a segment's first revision that was made in or after a second, or 0 if it has none.
     private long firstRevisionFrom(ObjectName.Segment segment, long second) throws IOException {
-        long[] first = {0};
+        TimeMark[] first = {TimeMark.getDefaultInstance()};
         if (segment.hasChanges()) {
             try {
                 var _ =
@@ -99,15 +96,24 @@ record Points(ObjectStore store, Timeline timeline) {
                                 segment,
                                 null,
                                 record -> {
-                                    if (first[0] == 0 && record.getTime().getSecond() >= second) {
-                                        first[0] = record.getTime().getRevision();
+                                    if (first[0].getRevision() == 0
+                                            && record.getTime().getSecond() >= second) {
+                                        first[0] = record.getTime();
                                     }
                                 });
             } catch (BadObjectException e) {
                 throw without(segment).unrestorable(e, segment.revision());
             }
         }
-        return first[0];
+        if (TimeMarks.isFuture(first[0].getSecond(), Instant.now().getEpochSecond())) {
+            throw new IOException(
+                    "tenant %s: the times from revision %d on are not known, because the leader's clock said %s; use --revision"
+                            .formatted(
+                                    timeline.id().tenant(),
+                                    first[0].getRevision(),
+                                    Moments.format(first[0].getSecond())));
+        }
+        return first[0].getRevision();
     }
 
     Points without(ObjectName name) {

@@ -23,7 +23,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 
 /// Keeps a tenant that holds a copy of a backup up to date with that backup's new segments. Its
 /// position is in the tenant's replicated state, so any process can take over.
@@ -40,10 +39,13 @@ public final class Standby {
     private final Archive archive;
     private final Importer importer;
     private final TimelineId timeline;
+    private final boolean chosen;
     private final PrintWriter out;
 
     /// The last segment that this process has imported.
     private ObjectName.@Nullable Segment imported;
+
+    private @Nullable Link importedLink;
 
     /// A problem that waiting does not solve.
     private static final class StuckException extends IOException {
@@ -55,7 +57,10 @@ public final class Standby {
     }
 
     /// Creates the standby of a tenant into which [TenantRestore#ofBackup] has copied.
-    public Standby(Archive archive, Importer importer, PrintWriter out) {
+    ///
+    /// @param chosen whether the user has named the timeline
+    public Standby(Archive archive, Importer importer, boolean chosen, PrintWriter out) {
+        this.chosen = chosen;
         this.archive = archive;
         this.importer = importer;
         this.timeline = Objects.requireNonNull(TenantRestore.timelineOf(importer.residence()));
@@ -67,16 +72,16 @@ public final class Standby {
     ///
     /// @throws IOException if the backup no longer continues the tenant's history
     public void follow() throws IOException, InterruptedException {
-        Set<TimelineId> known = Set.copyOf(Catalog.timelineIds(archive.store(), timeline.tenant()));
+
         long healthyNanos = System.nanoTime();
         String reported = "";
-        for (long polls = 1; ; polls++) {
+        for (long polls = 0; ; polls++) {
             try {
                 if (!catchUp()) {
                     return;
                 }
                 if (polls % POLLS_PER_TIMELINE_CHECK == 0 || !reported.isEmpty()) {
-                    requireNoNewTimeline(known);
+                    requireNoLaterTimeline();
                 }
                 healthyNanos = System.nanoTime();
                 reported = "";
@@ -99,11 +104,13 @@ public final class Standby {
         }
     }
 
-    private void requireNoNewTimeline(Set<TimelineId> known)
-            throws IOException, InterruptedException {
+    /// Checks that no cluster has left the followed timeline, unless the user has chosen that.
+    public void requireNoLaterTimeline() throws IOException, InterruptedException {
         for (TimelineId other : Catalog.timelineIds(archive.store(), timeline.tenant())) {
             // A promoted standby may write its own backup to the same location.
-            if (!known.contains(other)
+            if (!chosen
+                    && other.ordinal() > timeline.ordinal()
+                    && !Timeline.list(archive.store(), other).objects().isEmpty()
                     && importer.refresh().getResidence().getState() == Residence.State.ARRIVING) {
                 throw stuck(
                         "a cluster has begun the timeline "
@@ -157,6 +164,7 @@ public final class Standby {
             Link link = null;
             for (ObjectName.Segment segment : segments) {
                 if (segment.equals(imported)) {
+                    link = importedLink;
                     continue;
                 }
                 try (InputStream object = archive.store().open(timeline.path(segment))) {
@@ -170,8 +178,9 @@ public final class Standby {
                                 timeline,
                                 segment,
                                 null,
-                                importer.sink(Point.endOf(segment).toString()));
+                                importer.segmentSink(Point.endOf(segment).toString()));
                 imported = segment;
+                importedLink = link;
             }
         }
     }

@@ -38,12 +38,16 @@ record Schedule(Duration interval, Duration retention) {
     boolean isBaseDue(BackupMark mark, long nowSecond) {
         BackupMark.Base base = mark.getBase();
         long ageMax = Math.min(BASE_AGE_MAX.toSeconds(), retention.toSeconds());
-        return base.getSequence() < Math.max(mark.getChainStart(), mark.getRequestedBase())
+        boolean requested =
+                base.getSequence() < mark.getRequestedBase()
+                        && mark.getSequence() + 1 >= mark.getRequestedBase();
+        return requested
+                || base.getSequence() < mark.getChainStart()
                 || !mark.getBaseFailure().isEmpty()
                 || mark.getBytesSinceBase()
                         > Math.max(SEGMENT_BYTES_MIN, SEGMENTS_PER_BASE * base.getBytes())
                 || (mark.getSequence() > base.getSequence()
-                        && nowSecond - base.getSecond() >= ageMax);
+                        && Math.abs(nowSecond - base.getSecond()) >= ageMax);
     }
 
     /// Returns the pause after a failed attempt.

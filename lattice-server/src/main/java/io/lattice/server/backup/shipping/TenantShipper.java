@@ -2,6 +2,7 @@ package io.lattice.server.backup.shipping;
 
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
@@ -16,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -60,8 +62,7 @@ final class TenantShipper {
         Keyspace state = tenant.state();
         BackupMark mark = state.backup();
         boolean requested = mark.getRequests() > mark.getServedRequests();
-        // An empty cluster that starts after a disaster must not hide the real backup.
-        if (state.isUnused() && !requested && mark.getTimeline().isEmpty()) {
+        if (isBlank(state) && !requested) {
             return;
         }
         boolean newlyRequested = requested && mark.getRequests() > attemptedRequests;
@@ -89,6 +90,14 @@ final class TenantShipper {
 
     private void work(HostedTenant tenant, boolean requested)
             throws IOException, InterruptedException {
+        long requests = attemptedRequests;
+        if (isBlank(tenant.state()) && !timelines(tenant).isEmpty()) {
+            // An empty cluster that starts after a disaster must not hide the real backup.
+            var _ =
+                    Marks.change(
+                            tenant, mark -> mark.setServedRequests(requests).clearSegmentFailure());
+            return;
+        }
         if (!checked || requested) {
             Upkeep.check(calls.store(() -> {}), tenant);
             checked = true;
@@ -96,11 +105,24 @@ final class TenantShipper {
         if (!tenant.state().backup().getHeld()) {
             beginChain(tenant);
         }
+        try {
+            shipIfDue(tenant, requested);
+        } finally {
+            // Pruning must go on while segments fail, because the location may be full.
+            if (System.nanoTime() - upkeepNanos >= 0
+                    && bases.startUpkeep(tenant, schedule.retention())) {
+                upkeepNanos = System.nanoTime() + schedule.upkeepNanos();
+            }
+        }
+    }
+
+    private void shipIfDue(HostedTenant tenant, boolean requested)
+            throws IOException, InterruptedException {
         Keyspace state = tenant.state();
         BackupMark mark = state.backup();
         long now = System.nanoTime();
         boolean baseFree = bases.isFreeFor(tenant);
-        boolean base = baseFree && schedule.isBaseDue(mark, Instant.now().getEpochSecond());
+        boolean base = baseFree && schedule.isBaseDue(mark, nextSecond(state));
         if (requested
                 || base
                 || !mark.getSegmentFailure().isEmpty()
@@ -108,9 +130,11 @@ final class TenantShipper {
             segmentNanos = now + schedule.interval().toNanos();
             ship(tenant, base || (baseFree && hasKeyChanged(mark)));
         }
-        if (now - upkeepNanos >= 0 && bases.startUpkeep(tenant, schedule.retention())) {
-            upkeepNanos = now + schedule.upkeepNanos();
-        }
+    }
+
+    /// Returns a second before which all changes so far were made.
+    private static long nextSecond(Keyspace state) {
+        return Math.max(Instant.now().getEpochSecond(), state.markedSecond()) + 1;
     }
 
     /// Returns whether new objects get another key than the newest base has. A new base then lets
@@ -119,8 +143,18 @@ final class TenantShipper {
         return !calls.store(() -> {}).keyId().equals(mark.getBase().getKeyId());
     }
 
+    private List<TimelineId> timelines(HostedTenant tenant) throws IOException {
+        return Catalog.timelineIds(calls.store(() -> {}), tenant.tenant().name());
+    }
+
+    /// Returns whether a tenant has neither data nor a backup of its own.
+    private static boolean isBlank(Keyspace state) {
+        return state.isUnused() && state.backup().getTimeline().isEmpty();
+    }
+
     /// Sets the hold at the current revision. Segments follow from there, and need a new base.
-    private static void beginChain(HostedTenant tenant) throws InterruptedException {
+    private void beginChain(HostedTenant tenant) throws IOException, InterruptedException {
+        String nextTimeline = TimelineId.idAfter(timelines(tenant));
         BackupMark begun =
                 Marks.change(
                         tenant,
@@ -129,7 +163,7 @@ final class TenantShipper {
                                 return null;
                             }
                             if (mark.getTimeline().isEmpty()) {
-                                mark.setTimeline(TimelineId.randomId());
+                                mark.setTimeline(nextTimeline);
                             } else {
                                 // A segment with the next sequence may be stored but not marked.
                                 mark.setSequence(mark.getSequence() + 2);
@@ -178,12 +212,12 @@ final class TenantShipper {
 
     private static ObjectName.Segment nextName(Keyspace state) {
         BackupMark from = state.backup();
-        long newestSecond = Math.max(Instant.now().getEpochSecond(), state.markedSecond());
+
         return new ObjectName.Segment(
                 from.getSequence() + 1,
                 from.getRevision() + 1,
                 state.revision(),
-                Math.max(newestSecond + 1, from.getSecond()),
+                nextSecond(state),
                 ThreadLocalRandom.current().nextInt());
     }
 

@@ -48,7 +48,7 @@ final class Upkeep {
         store.discardUploads(timeline.id().toString(), now.minus(UPLOAD_AGE_MAX));
     }
 
-    /// Returns the tenant's timeline if it is as the mark says, or else null.
+    /// Returns the tenant's timeline, or null if it has none that this cluster may prune.
     private static @Nullable Timeline checked(ObjectStore store, HostedTenant tenant)
             throws IOException, InterruptedException {
         BackupMark before = tenant.state().backup();
@@ -67,15 +67,21 @@ final class Upkeep {
             return null;
         }
         if (!HostedTenant.isRestorable(before)) {
-            return null;
+            return timeline;
         }
         if (timeline.restorable().stream()
                 .noneMatch(name -> name.sequence() >= before.getSequence())) {
             LOG.warn(
                     "timeline {} lacks objects that were written to it: a new base follows",
                     timeline.id());
-            var _ = Marks.change(tenant, mark -> mark.setChainStart(mark.getSequence() + 1));
-            return null;
+            var _ =
+                    Marks.change(
+                            tenant,
+                            mark ->
+                                    mark.setChainStart(mark.getSequence() + 1)
+                                            .setGaps(mark.getGaps() + 1)
+                                            .setGapSecond(Instant.now().getEpochSecond()));
+            return timeline;
         }
         if (!store.keyId().equals(before.getBase().getKeyId())
                 && before.getRequestedBase() <= before.getBase().getSequence()) {

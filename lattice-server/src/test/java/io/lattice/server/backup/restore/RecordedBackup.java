@@ -46,7 +46,7 @@ final class RecordedBackup implements AutoCloseable {
         this.driver = StoreDriver.create(root, limits);
         Location location = new Location.Folder(folder);
         this.archive = new Archive(location, location.open(S3Options.NONE, Map.of()), root);
-        at(1_800_000_000);
+        at(1_700_000_000);
         hold();
     }
 

@@ -13,6 +13,8 @@ import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.Upload;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.query.QueryExecutor;
@@ -37,7 +39,7 @@ import java.util.stream.Collectors;
 /// What a restore does with times, leases, gaps, and missing or damaged objects.
 class RestoreTest {
 
-    private static final long START = 1_800_000_000;
+    private static final long START = 1_700_000_000;
     private static final Target LATEST = new Target.Latest();
 
     @TempDir Path root;
@@ -95,8 +97,52 @@ class RestoreTest {
 
         assertThat(found).containsExactly(2L, 2L, 4L, 4L, 6L, 6L, 6L, 6L);
         assertThatThrownBy(() -> revisionAt(0))
-                .hasMessageContaining("the backup begins after 2027-01-15T08:00:00Z")
+                .hasMessageContaining("the backup begins after 2023-11-14T22:13:20Z")
                 .hasMessageContaining("the backup has revisions 2 to 6");
+    }
+
+    @Test
+    void aClockThatJumpedAheadGivesAnErrorInsteadOfAnOldRevision() throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(5);
+        putAt(9_000_000_000L);
+        putAt(20);
+        backup.at(START + 9_000_000_000L);
+        backup.segment();
+
+        assertThat(revisionAt(5)).isEqualTo(2);
+        assertThatThrownBy(() -> revisionAt(30))
+                .hasMessageContaining("times from revision 4 on are not known");
+    }
+
+    @Test
+    void anEarlierTimelineIsChosenOnlyForPointsBeforeTheLaterOneBegan() throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(10);
+        backup.segment();
+        TimelineId later =
+                new TimelineId("default", TimelineId.idAfter(List.of(RecordedBackup.TIMELINE)));
+        ObjectName first = new ObjectName.Base(1, 3, START + 100, 0);
+        ObjectName kept = new ObjectName.Base(9, 50, START + 900, 0);
+        for (ObjectName name : List.of(first, kept)) {
+            try (Upload upload = backup.archive.store().create(later.path(name))) {
+                upload.commit();
+            }
+        }
+
+        assertThat(backup.plan(LATEST).timeline()).isEqualTo(later);
+        assertThat(backup.plan(new Target.Time(START + 50)).timeline())
+                .isEqualTo(RecordedBackup.TIMELINE);
+        assertThat(backup.plan(new Target.Revision(2)).timeline())
+                .isEqualTo(RecordedBackup.TIMELINE);
+
+        backup.archive.store().delete(later.path(first));
+        assertThat(revisionAt(5)).isEqualTo(2);
+        assertThatThrownBy(() -> revisionAt(500)).hasMessageContaining("the backup begins after");
+        assertThatThrownBy(() -> backup.plan(new Target.Revision(3)))
+                .hasMessageContaining("does not contain revision 3");
     }
 
     @Test
@@ -113,7 +159,7 @@ class RestoreTest {
         backup.segment();
 
         assertThat(restored(LATEST)).isEqualTo("at 40");
-        assertThat(revisionAt(11)).isEqualTo(3);
+        assertThat(revisionAt(10)).isEqualTo(2);
         assertThat(revisionAt(31)).isEqualTo(5);
         assertThat(backup.timeline().spans()).hasSize(2);
         assertThat(problems()).isEmpty();
