@@ -42,7 +42,7 @@ class RobustnessTest {
 
     @Test
     void theBackupRestoresAClusterThatHasLostEveryDisk() throws IOException {
-        play(1, "--with=backup", "--without=" + HEAVY + ",resizing", "--nodes=3");
+        play(1, "--with=backup,groups", "--without=" + HEAVY + ",resizing,tenants", "--nodes=3");
     }
 
     private static void play(int rounds, String... options) throws IOException {

@@ -36,6 +36,7 @@ public final class RestoredState {
     public static final String FOLDER = "restored";
 
     private static final String UNFINISHED = ".tmp";
+    private static final String GROUP_SUFFIX = ".group";
     private static final String ORIGIN = "ORIGIN";
     private static final String TERM = "TERM";
     private static final String DATABASE = "db";
@@ -70,7 +71,13 @@ public final class RestoredState {
 
     /// Returns the folder in the data directory where a restore leaves an additional Raft group.
     public static String folderOfGroup(String name) {
-        return FOLDER + "-" + name + ".group";
+        return FOLDER + "-" + name + GROUP_SUFFIX;
+    }
+
+    /// Returns whether a name is that of a folder which a finished restore leaves for any group.
+    public static boolean isFolderOfRestore(String name) {
+        return name.equals(FOLDER)
+                || (name.startsWith(FOLDER + "-") && name.endsWith(GROUP_SUFFIX));
     }
 
     /// Returns whether a data directory holds a restored state of any group that is waiting to be
