@@ -14,6 +14,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
@@ -90,7 +91,7 @@ final class FolderStore implements ObjectStore {
 
     private void visit(String folder, Predicate<String> names, Visitor visitor) throws IOException {
         Path directory = root.resolve(folder);
-        if (Files.notExists(directory)) {
+        if (isAbsent(directory)) {
             return;
         }
         try (DirectoryStream<Path> files =
@@ -106,6 +107,18 @@ final class FolderStore implements ObjectStore {
         } catch (IOException e) {
             throw failure("list", directory, e);
         }
+    }
+
+    /// Returns whether a folder has not been created yet. A file or a dangling link in its way means
+    /// that the location is broken, which must not pass for an empty one.
+    private static boolean isAbsent(Path directory) {
+        Path existing = directory.toAbsolutePath();
+        while (existing != null && Files.notExists(existing, LinkOption.NOFOLLOW_LINKS)) {
+            existing = existing.getParent();
+        }
+        return existing != null
+                && !existing.equals(directory.toAbsolutePath())
+                && Files.isDirectory(existing);
     }
 
     /// Returns the attributes of a file, or null if it was deleted after it was listed.

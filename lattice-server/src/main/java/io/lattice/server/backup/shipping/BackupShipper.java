@@ -4,14 +4,12 @@ import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
-import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,15 +45,11 @@ public final class BackupShipper implements AutoCloseable {
         this.tenants = tenants;
         this.schedule = new Schedule(config.interval(), config.retention());
         this.target =
-                new Destination(() -> {
-                    ObjectStore plain = location.open(config.s3(), System.getenv());
-                    try {
-                        return EncryptedStore.over(plain, config.keyring(), false);
-                    } catch (IOException e) {
-                        plain.close();
-                        throw e;
-                    }
-                });
+                new Destination(() ->
+                        EncryptedStore.over(
+                                location.open(config.s3(), System.getenv()),
+                                config.keyring(),
+                                false));
         this.bases = new BaseThread(target);
     }
 
