@@ -3,7 +3,9 @@ package io.lattice.it.telemetry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 
@@ -25,18 +27,23 @@ class StatusViewTest {
 
     @Test
     void showsTheNode() {
-        TestCluster lattice = CLUSTERS.plain("lattice", new LatticeKind(), 1);
-        lattice.awaitLeader();
+        String backup = "[backup]\nto = \"%s\"\n".formatted(CLUSTERS.directory("backups"));
+        TestCluster lattice = CLUSTERS.plain("lattice", new LatticeKind(backup), 1);
         String name = lattice.node(0).name();
+        String url = "http://" + lattice.node(0).host() + ":" + lattice.node(0).metricsPort();
+        Etcdctl.of(lattice, 0).run("put", "key", "value").orThrow();
+        Await.until(
+                "the key is backed up",
+                LIMIT,
+                () -> Scrape.get(url + "/status.json").contains("\"state\":\"ok\""));
 
-        String page =
-                load("http://" + lattice.node(0).host() + ":" + lattice.node(0).metricsPort());
+        String page = load(url);
 
         assertThat(page)
                 .contains("<h1 id=\"title\">Node " + name + "</h1>")
                 .contains(name + " (this node)")
                 .contains("<th scope=\"row\">default</th>")
-                .contains("<td>off</td>")
+                .contains("<td class=\"good\">up to revision 2</td>")
                 .contains("refreshed every 2 s")
                 .contains("role=\"alert\" hidden=\"\"");
     }
