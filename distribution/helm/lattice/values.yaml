@@ -31,6 +31,13 @@ persistence:
 # Further keys of config/lattice.toml, such as {limits: {backend_quota_bytes: 4294967296}}.
 config: {}
 
+# A Secret with the files that config.backup and config.encryption name, such as S3 credentials and the keyring. The
+# members see its keys as files in /etc/lattice-backup (docs/backup-s3.md).
+backupSecretName: ""
+
+# An existing service account for the members, whose identity may use the backup's bucket.
+serviceAccountName: ""
+
 # Further options for the Java runtime. By default, the heap may take a quarter of the memory limit.
 javaOptions: ""
 

@@ -24,6 +24,9 @@ spec:
         {{- end }}
     spec:
       {{- include "lattice.pod" . | nindent 6 }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{ toJson . }}
       {{- end }}
@@ -73,12 +76,19 @@ spec:
             {{- if $secret }}
             - {name: tls, mountPath: /etc/lattice-tls, readOnly: true}
             {{- end }}
+            {{- if .Values.backupSecretName }}
+            - {name: backup, mountPath: /etc/lattice-backup, readOnly: true}
+            {{- end }}
       volumes:
         - name: config
           configMap: {name: {{ $name }}}
         {{- if $secret }}
         - name: tls
           secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440
+        {{- end }}
+        {{- with .Values.backupSecretName }}
+        - name: backup
+          secret: {secretName: {{ quote . }}, defaultMode: 288} # 0440
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1

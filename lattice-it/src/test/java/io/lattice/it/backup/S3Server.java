@@ -14,6 +14,7 @@ import io.lattice.server.backup.objects.Upload;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 
@@ -126,7 +127,7 @@ final class S3Server implements AutoCloseable {
     }
 
     /// Starts the process, and waits until the bucket takes objects.
-    private void start() throws IOException {
+    void start() throws IOException {
         process = ServerProcess.start("s3", command, Map.of(), directory.resolve("server.log"));
         try (S3Client client = client();
                 ObjectStore store = store("")) {
@@ -148,8 +149,9 @@ final class S3Server implements AutoCloseable {
         }
     }
 
-    ServerProcess process() {
-        return process;
+    /// Kills the process. Its data stays for the next [#start].
+    void kill() {
+        process.kill();
     }
 
     URI endpoint() {
@@ -183,6 +185,8 @@ final class S3Server implements AutoCloseable {
         return S3Client.builder()
                 .endpointOverride(endpoint())
                 .forcePathStyle(true)
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                 .region(Region.US_EAST_1)
                 .defaultsMode(DefaultsMode.STANDARD)
                 .credentialsProvider(

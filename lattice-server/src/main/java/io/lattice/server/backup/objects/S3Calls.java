@@ -22,7 +22,7 @@ import java.util.function.Function;
 record S3Calls(S3Client client, String verb, String bucket, String key) {
 
     /// The time for a request, including the SDK's retries.
-    private static final long REQUEST_SECONDS_MAX = 180;
+    private static final long REQUEST_SECONDS_MAX = 100;
 
     /// Makes a request and returns its response.
     ///

@@ -42,6 +42,12 @@ final class SdkSettings {
     private static final int READ_TIMEOUT_MS = 30_000;
     private static final int ATTEMPTS_MAX = 3;
 
+    static {
+        // The SDK parses the user's files even for a client that has a profile of its own.
+        System.setProperty("aws.configFile", "/dev/null");
+        System.setProperty("aws.sharedCredentialsFile", "/dev/null");
+    }
+
     private final Map<String, String> environment;
     private final Region region;
 
