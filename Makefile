@@ -55,10 +55,11 @@ lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, the launcher
 outdated: ## name the libraries, Go modules and the JDK that have newer releases
 	@scripts/outdated
 
-bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the first minutes (ARGS="--quick" for a first impression)
+bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the first minutes, backup and restore (ARGS="--quick" for a first impression)
 	@scripts/bench/kubernetes $(filter --quick,$(ARGS))
 	@scripts/bench/run $(ARGS)
 	@scripts/bench/fresh $(filter --quick,$(ARGS))
+	@scripts/bench/backup $(filter --quick,$(ARGS))
 
 clean: ## remove everything that builds have made; a cluster in .cluster stays
 	@echo "==> removing target/, dist/ and build-output/"
