@@ -27,6 +27,7 @@ public final class KeyPages {
     private final Queue<KeyValue> page = new ArrayDeque<>();
     private final long revision;
     private final ByteString end;
+    private final int keysMax;
     private ByteString from;
     private long keys = PAGE_KEYS_FIRST;
     private boolean more = true;
@@ -35,15 +36,19 @@ public final class KeyPages {
     ///
     /// @param revision the revision to read at; 0 reads each page at the current revision
     public KeyPages(EtcdClient cluster, long revision) {
-        this(cluster, revision, EtcdClient.EDGE, EtcdClient.EDGE);
+        this(cluster, revision, EtcdClient.EDGE, EtcdClient.EDGE, PAGE_KEYS_MAX);
     }
 
     /// Creates an iterator over the keys from `from` (inclusive) to `end` (exclusive).
-    public KeyPages(EtcdClient cluster, long revision, ByteString from, ByteString end) {
+    ///
+    /// @param keysMax the most keys in a page; it has fewer if they are large
+    public KeyPages(
+            EtcdClient cluster, long revision, ByteString from, ByteString end, int keysMax) {
         this.cluster = cluster;
         this.revision = revision;
         this.from = from;
         this.end = end;
+        this.keysMax = keysMax;
     }
 
     /// Returns the next key, or null after the last one.
@@ -84,7 +89,7 @@ public final class KeyPages {
             from = response.getKvs(count - 1).getKey().concat(EtcdClient.EDGE);
             // Sizes the next page on the assumption that its entries are about as large as these.
             long fitting = (long) PAGE_BYTES * count / Math.max(1, response.getSerializedSize());
-            keys = Math.clamp(fitting, 1, Math.min(PAGE_KEYS_MAX, 4 * keys));
+            keys = Math.clamp(fitting, 1, Math.min(keysMax, 4 * keys));
         }
     }
 }

@@ -3,6 +3,7 @@ package io.lattice.server.backup.undo;
 import com.google.protobuf.ByteString;
 
 import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.statemachine.mvcc.Change;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
@@ -16,7 +17,7 @@ import java.util.List;
 import java.util.Queue;
 
 /// The history in a local copy of a backup. It is valid as long as the copy's view is open.
-final class BackupHistory implements History {
+final class BackupHistory implements KeyHistory {
     /// The size at which a scan of the copy pauses.
     private static final int PAGE_BYTES = 1 << 20;
 
@@ -54,7 +55,7 @@ final class BackupHistory implements History {
     }
 
     @Override
-    public Sequence<ByteString> changedBy(Prefix prefix, long revision) {
+    public Sequence<KeyValue> changedBy(Prefix prefix, long revision) {
         KeyRange range = rangeOf(prefix);
         return new Pages<>() {
             private int nextSub;
@@ -71,10 +72,16 @@ final class BackupHistory implements History {
                             nextSub = sub + 1;
                             lastKey = change.key();
                             return !range.contains(lastKey)
-                                    || add(change.userKey(), lastKey.length);
+                                    || add(keyValueOf(change), change.bytes());
                         });
             }
         };
+    }
+
+    private static KeyValue keyValueOf(Change change) {
+        return change.isDeletion()
+                ? KeyValue.newBuilder().setKey(change.userKey()).build()
+                : RecordCodec.toKeyValue(change.key(), change.record());
     }
 
     /// Reads each key only when it is asked for, so that large values are not in memory together.

@@ -10,20 +10,21 @@ import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.KeyPages;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /// The history that a running cluster still has. Every read fails once its revision is compacted.
-final class LiveHistory implements History {
+final class LiveHistory implements KeyHistory {
     /// The revision that stands for the present.
     static final long NOW = 0;
 
     /// A lookup of several keys fails as too large if its response exceeds this size.
     private static final int RESPONSE_BYTES_MAX = 8 << 20;
+
+    /// For each page of a past revision, the cluster counts the remaining keys. So pages are large.
+    private static final int PAGE_KEYS_MAX = 5_000;
 
     private final EtcdClient cluster;
 
@@ -33,7 +34,7 @@ final class LiveHistory implements History {
 
     @Override
     public Sequence<KeyValue> keysAt(Prefix prefix, long revision) {
-        return new KeyPages(cluster, revision, prefix.start(), prefix.end())::next;
+        return new KeyPages(cluster, revision, prefix.start(), prefix.end(), PAGE_KEYS_MAX)::next;
     }
 
     @Override
@@ -48,20 +49,8 @@ final class LiveHistory implements History {
     }
 
     @Override
-    public Sequence<ByteString> changedBy(Prefix prefix, long revision) {
-        PastChanges changes = PastChanges.of(cluster, prefix, revision);
-        return new Sequence<>() {
-            @Override
-            public @Nullable ByteString next() throws IOException, InterruptedException {
-                KeyValue changed = changes.next();
-                return changed == null ? null : changed.getKey();
-            }
-
-            @Override
-            public void close() {
-                changes.close();
-            }
-        };
+    public Sequence<KeyValue> changedBy(Prefix prefix, long revision) {
+        return PastChanges.of(cluster, prefix, revision);
     }
 
     @Override

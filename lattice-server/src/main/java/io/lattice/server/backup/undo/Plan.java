@@ -42,9 +42,9 @@ public final class Plan implements AutoCloseable {
         list(steps.read(verdict -> verdict != Verdict.ALREADY_BACK), out);
     }
 
-    private static void list(Sequence<Step> listed, PrintWriter out)
+    private static void list(Sequence<KeyStep> listed, PrintWriter out)
             throws IOException, InterruptedException {
-        for (Step step = listed.next(); step != null; step = listed.next()) {
+        for (KeyStep step = listed.next(); step != null; step = listed.next()) {
             out.printf("%-10s %s%n", step.verdict().label(), KeyText.of(step.key()));
         }
     }
@@ -53,8 +53,8 @@ public final class Plan implements AutoCloseable {
     public void summarize(PrintWriter out) throws IOException, InterruptedException {
         Map<Verdict, List<String>> examples = new EnumMap<>(Verdict.class);
         boolean deletesObjects = false;
-        Sequence<Step> all = steps.read(_ -> true);
-        for (Step step = all.next(); step != null; step = all.next()) {
+        Sequence<KeyStep> all = steps.read(_ -> true);
+        for (KeyStep step = all.next(); step != null; step = all.next()) {
             List<String> keys = examples.computeIfAbsent(step.verdict(), _ -> new ArrayList<>());
             if (keys.size() < EXAMPLES_MAX && step.verdict() != Verdict.ALREADY_BACK) {
                 keys.add(KeyText.of(step.key()));

@@ -24,7 +24,7 @@ import java.util.List;
 /// Each write is a nested transaction with its own guard, so a conflict affects only its key. A write
 /// that is sent again fails its guard. The key is then read, and counts as done if it has the wanted
 /// state.
-final class PlanWriter implements Batches.Sender<Step> {
+final class PlanWriter implements Batches.Sender<KeyStep> {
     /// About what a guarded write adds to a request, apart from its key and its value.
     private static final int WRITE_BYTES = 48;
 
@@ -41,15 +41,15 @@ final class PlanWriter implements Batches.Sender<Step> {
     }
 
     @Override
-    public int bytes(Step write) {
+    public int bytes(KeyStep write) {
         return 2 * write.key().size() + write.value().size() + WRITE_BYTES;
     }
 
     @Override
-    public Batches.Conclusion send(List<Step> batch) throws IOException, InterruptedException {
-        List<Step> settling = new ArrayList<>();
-        List<Step> writes = new ArrayList<>();
-        for (Step write : batch) {
+    public Batches.Conclusion send(List<KeyStep> batch) throws IOException, InterruptedException {
+        List<KeyStep> settling = new ArrayList<>();
+        List<KeyStep> writes = new ArrayList<>();
+        for (KeyStep write : batch) {
             if (leases.isKnownToBeGone(write.lease())) {
                 settling.add(write.as(Verdict.LEASE_GONE));
             } else {
@@ -57,25 +57,25 @@ final class PlanWriter implements Batches.Sender<Step> {
             }
         }
         List<Boolean> applied = commit(writes);
-        List<Step> failed = new ArrayList<>();
+        List<KeyStep> failed = new ArrayList<>();
         for (int i = 0; i < writes.size(); i++) {
             (applied.get(i) ? settling : failed).add(writes.get(i));
         }
-        List<ByteString> keys = failed.stream().map(Step::key).toList();
-        History.Found now = new LiveHistory(cluster).find(keys, LiveHistory.NOW);
-        for (Step write : failed) {
+        List<ByteString> keys = failed.stream().map(KeyStep::key).toList();
+        KeyHistory.Found now = new LiveHistory(cluster).find(keys, LiveHistory.NOW);
+        for (KeyStep write : failed) {
             boolean reached = write.isReachedBy(now.get(write.key()));
             settling.add(write.as(reached ? Verdict.ALREADY_BACK : Verdict.CONFLICT));
         }
         return () -> {
-            for (Step step : settling) {
+            for (KeyStep step : settling) {
                 settle(step, step.verdict());
             }
         };
     }
 
     /// Returns for each write whether its guard held.
-    private List<Boolean> commit(List<Step> writes) throws IOException, InterruptedException {
+    private List<Boolean> commit(List<KeyStep> writes) throws IOException, InterruptedException {
         if (writes.isEmpty()) {
             return List.of();
         }
@@ -91,7 +91,7 @@ final class PlanWriter implements Batches.Sender<Step> {
                 .toList();
     }
 
-    private static TxnRequest guarded(Step write) {
+    private static TxnRequest guarded(KeyStep write) {
         RequestOp.Builder operation = RequestOp.newBuilder();
         if (write.verdict() == Verdict.DELETE) {
             operation.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(write.key()));
@@ -114,7 +114,7 @@ final class PlanWriter implements Batches.Sender<Step> {
     }
 
     @Override
-    public void refused(Step write, EtcdException refusal) throws IOException {
+    public void refused(KeyStep write, EtcdException refusal) throws IOException {
         if (refusal.is(Refusal.LEASE_NOT_FOUND)) {
             leases.noteGone(write.lease());
             settle(write, Verdict.LEASE_GONE);
@@ -128,7 +128,7 @@ final class PlanWriter implements Batches.Sender<Step> {
         }
     }
 
-    private void settle(Step write, Verdict verdict) throws IOException {
+    private void settle(KeyStep write, Verdict verdict) throws IOException {
         result.add(write.as(verdict));
         progress.advance(1);
     }

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 
@@ -23,14 +22,14 @@ final class Planner {
     /// About what a read adds to a request, apart from its key.
     private static final int READ_BYTES = 16;
 
-    private final History past;
+    private final KeyHistory past;
     private final LiveHistory present;
     private final Leases leases;
     private final Prefix prefix;
     private final StepFile plan;
     private final Progress progress;
 
-    Planner(History past, EtcdClient cluster, Prefix prefix, StepFile plan, Progress progress) {
+    Planner(KeyHistory past, EtcdClient cluster, Prefix prefix, StepFile plan, Progress progress) {
         this.past = past;
         this.present = new LiveHistory(cluster);
         this.leases = new Leases(cluster);
@@ -42,14 +41,16 @@ final class Planner {
     /// Plans the reversal of one revision. Only the keys that it changed are read.
     void reverse(long revision) throws IOException, InterruptedException {
         long total = 0;
-        try (Sequence<ByteString> changed = past.changedBy(prefix, revision)) {
-            while (changed.next() != null) {
+        boolean onlyDeletes = true;
+        try (Sequence<KeyValue> changes = past.changedBy(prefix, revision)) {
+            for (KeyValue change = changes.next(); change != null; change = changes.next()) {
                 total++;
+                onlyDeletes &= change.getVersion() == 0;
             }
         }
         progress.begin("planning", total);
-        try (Sequence<ByteString> changed = past.changedBy(prefix, revision)) {
-            new Batches<>(new Reversal(revision)).sendAll(changed);
+        try (Sequence<KeyValue> changes = past.changedBy(prefix, revision)) {
+            new Batches<>(new Reversal(revision, onlyDeletes)).sendAll(changes);
         }
     }
 
@@ -92,13 +93,13 @@ final class Planner {
                 live != null
                         && KubernetesKeys.isHeartbeat(key)
                         && !KubernetesKeys.isHeartbeat(prefix.start());
-        add(Step.write(key, old, live), live, heartbeat ? Verdict.HEARTBEAT : null);
+        add(KeyStep.write(key, old, live), live, heartbeat ? Verdict.HEARTBEAT : null);
     }
 
     /// Adds a write to the plan, unless it is needless or impossible.
     ///
     /// @param objection the reason to leave the key alone, or null
-    private void add(Step write, @Nullable KeyValue live, @Nullable Verdict objection)
+    private void add(KeyStep write, @Nullable KeyValue live, @Nullable Verdict objection)
             throws IOException, InterruptedException {
         if (write.isReachedBy(live)) {
             plan.add(write.as(Verdict.ALREADY_BACK));
@@ -110,32 +111,35 @@ final class Planner {
     }
 
     /// Reads the keys of a revision as they were before it, as it left them, and as they are now.
-    private final class Reversal implements Batches.Sender<ByteString> {
+    private final class Reversal implements Batches.Sender<KeyValue> {
         private final long revision;
+        private final boolean onlyDeletes;
 
-        Reversal(long revision) {
+        Reversal(long revision, boolean onlyDeletes) {
             this.revision = revision;
+            this.onlyDeletes = onlyDeletes;
         }
 
         @Override
-        public int bytes(ByteString key) {
-            return key.size() + READ_BYTES;
+        public int bytes(KeyValue change) {
+            return change.getKey().size() + READ_BYTES;
         }
 
         @Override
-        public Batches.Conclusion send(List<ByteString> keys)
+        public Batches.Conclusion send(List<KeyValue> changes)
                 throws IOException, InterruptedException {
-            History.Found before = past.find(keys, revision - 1);
-            History.Found after = past.find(keys, revision);
-            History.Found now = present.find(keys, LiveHistory.NOW);
+            List<ByteString> keys = changes.stream().map(KeyValue::getKey).distinct().toList();
+            KeyHistory.Found before = past.find(keys, revision - 1);
+            KeyHistory.Found after = onlyDeletes ? _ -> null : past.find(keys, revision);
+            KeyHistory.Found now = present.find(keys, LiveHistory.NOW);
             return () -> {
-                for (ByteString key : new LinkedHashSet<>(keys)) {
+                for (ByteString key : keys) {
                     KeyValue live = now.get(key);
                     boolean untouched = Objects.equals(after.get(key), live);
-                    Step write = Step.write(key, before.get(key), live);
+                    KeyStep write = KeyStep.write(key, before.get(key), live);
                     add(write, live, untouched ? null : Verdict.CONFLICT);
                 }
-                progress.advance(keys.size());
+                progress.advance(changes.size());
             };
         }
     }

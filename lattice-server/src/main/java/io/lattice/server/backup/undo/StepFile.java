@@ -40,7 +40,7 @@ final class StepFile implements AutoCloseable {
         this.out = CodedOutputStream.newInstance(Channels.newOutputStream(file), BUFFER_BYTES);
     }
 
-    void add(Step step) throws IOException {
+    void add(KeyStep step) throws IOException {
         try {
             out.writeStringNoTag(step.verdict().name());
             out.writeBytesNoTag(step.key());
@@ -62,7 +62,7 @@ final class StepFile implements AutoCloseable {
     }
 
     /// Returns the steps with a matching verdict, in order. This ends any earlier reading.
-    Sequence<Step> read(Predicate<Verdict> wanted) throws IOException {
+    Sequence<KeyStep> read(Predicate<Verdict> wanted) throws IOException {
         try {
             out.flush();
         } catch (IOException e) {
@@ -75,8 +75,8 @@ final class StepFile implements AutoCloseable {
             while (!in.isAtEnd()) {
                 // Otherwise the stream would end after 2 GiB.
                 in.resetSizeCounter();
-                Step step =
-                        new Step(
+                KeyStep step =
+                        new KeyStep(
                                 Verdict.valueOf(in.readString()),
                                 in.readBytes(),
                                 in.readBytes(),

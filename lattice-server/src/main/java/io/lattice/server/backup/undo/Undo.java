@@ -151,7 +151,7 @@ public final class Undo {
                 requireReaches(archive.timelines(tenant, timeline).getFirst(), second);
             }
             try (ScratchCopy copy = archive.copy(restore, oldestRead(goal, revision), progress)) {
-                History past = new BackupHistory(copy.view(), copy.keyspace());
+                KeyHistory past = new BackupHistory(copy.view(), copy.keyspace());
                 return from(past, "the backup", goal, revision, tenant);
             }
         }
@@ -170,7 +170,7 @@ public final class Undo {
         }
     }
 
-    private Plan from(History past, String source, Goal goal, long revision, String tenant)
+    private Plan from(KeyHistory past, String source, Goal goal, long revision, String tenant)
             throws IOException, InterruptedException {
         StepFile steps = new StepFile(workDirectory);
         try {

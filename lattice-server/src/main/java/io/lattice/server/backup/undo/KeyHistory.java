@@ -10,15 +10,16 @@ import java.io.IOException;
 import java.util.List;
 
 /// The past of a tenant's keys.
-interface History {
+interface KeyHistory {
     /// Returns the keys that existed at a revision, in key order.
     Sequence<KeyValue> keysAt(Prefix prefix, long revision);
 
     /// Returns the number of keys that existed at a revision.
     long count(Prefix prefix, long revision) throws IOException, InterruptedException;
 
-    /// Returns the keys that one revision changed. A key that it changed twice comes twice.
-    Sequence<ByteString> changedBy(Prefix prefix, long revision);
+    /// Returns the keys that one revision changed. A deleted key has the version 0. A key that was
+    /// changed twice comes twice.
+    Sequence<KeyValue> changedBy(Prefix prefix, long revision);
 
     /// Looks up some keys at a revision.
     Found find(List<ByteString> keys, long revision) throws IOException, InterruptedException;

@@ -10,20 +10,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param lease the lease to attach the key to, or 0
 /// @param guard the `mod_revision` that the key must still have; 0 if it must still be absent
-record Step(Verdict verdict, ByteString key, ByteString value, long lease, long guard) {
+record KeyStep(Verdict verdict, ByteString key, ByteString value, long lease, long guard) {
     /// Returns the write that gives a key its wanted state. Null stands for an absent key.
-    static Step write(ByteString key, @Nullable KeyValue wanted, @Nullable KeyValue live) {
+    static KeyStep write(ByteString key, @Nullable KeyValue wanted, @Nullable KeyValue live) {
         long guard = live == null ? 0 : live.getModRevision();
         if (wanted == null) {
-            return new Step(Verdict.DELETE, key, ByteString.EMPTY, 0, guard);
+            return new KeyStep(Verdict.DELETE, key, ByteString.EMPTY, 0, guard);
         }
         Verdict verdict = live == null ? Verdict.RESTORE : Verdict.REVERT;
-        return new Step(verdict, key, wanted.getValue(), wanted.getLease(), guard);
+        return new KeyStep(verdict, key, wanted.getValue(), wanted.getLease(), guard);
     }
 
     /// Returns a step that only notes a key.
-    Step as(Verdict other) {
-        return new Step(other, key, ByteString.EMPTY, 0, 0);
+    KeyStep as(Verdict other) {
+        return new KeyStep(other, key, ByteString.EMPTY, 0, 0);
     }
 
     /// Returns whether a key has the state that this write would give it.
