@@ -135,13 +135,10 @@ func (r *round) load(ctx context.Context) error {
 		err = r.cluster.Forget(circumstances.Leaving)
 	}
 	if err == nil {
-		err = r.recover(ctx, healed)
+		err = r.recover(ctx, healed, sweep)
 	}
 	if err != nil {
 		return err
-	}
-	if <-sweep.ended; sweep.err != nil {
-		return sweep.err
 	}
 	for _, a := range r.accounts {
 		if err := a.clients.AwaitUpkeep(); err != nil {
@@ -296,8 +293,9 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// recover waits until every node serves reads and writes of every tenant.
-func (r *round) recover(ctx context.Context, healed time.Time) error {
+// recover waits until every node serves reads and writes of every tenant, and the sweep has
+// ended. The callers take their time until then.
+func (r *round) recover(ctx context.Context, healed time.Time, sweep *task) error {
 	if err := r.cluster.Recover(ctx, r.cluster.Tenants[:len(r.ledgers)]); err != nil {
 		return err
 	}
@@ -309,6 +307,9 @@ func (r *round) recover(ctx context.Context, healed time.Time) error {
 	r.recovery = time.Since(healed)
 	if r.recovery > recoveryMax+r.conditions.transferTime() {
 		r.broke("the cluster recovers soon", fmt.Errorf("that took %.0f s", r.recovery.Seconds()))
+	}
+	if <-sweep.ended; sweep.err != nil {
+		return sweep.err
 	}
 	for _, a := range r.accounts {
 		a.clients.Ease(false)

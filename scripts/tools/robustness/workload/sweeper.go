@@ -45,8 +45,6 @@ func Sweep(ctx context.Context, recorder *Recorder, tenant *cluster.Tenant, node
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
-	defer cancel()
 	rest(ctx, upTo(random, sweepDelayMax))
 	for i, request := range requests {
 		revision := from + 1 + int64(i)
@@ -103,8 +101,10 @@ func commit(ctx context.Context, client *clientv3.Client, request history.Reques
 	return err
 }
 
-// persist repeats a call until it succeeds or ctx ends.
+// persist repeats a call until it succeeds, ctx ends, or the cluster's patience is over.
 func persist(ctx context.Context, call func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
+	defer cancel()
 	for {
 		limited, cancel := context.WithTimeout(ctx, callLimit)
 		err := call(limited)
