@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -103,7 +104,7 @@ final class FolderStore implements ObjectStore {
                 }
             }
         } catch (DirectoryIteratorException e) {
-            throw failure("list", directory, e.getCause());
+            throw failure("list", directory, Objects.requireNonNull(e.getCause()));
         } catch (IOException e) {
             throw failure("list", directory, e);
         }
