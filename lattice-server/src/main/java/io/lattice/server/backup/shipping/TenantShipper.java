@@ -7,6 +7,7 @@ import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
@@ -144,7 +145,9 @@ final class TenantShipper {
     }
 
     private List<TimelineId> timelines(HostedTenant tenant) throws IOException {
-        return Catalog.timelineIds(calls.store(() -> {}), tenant.tenant().name());
+        ObjectStore store = calls.store(() -> {});
+        Upkeep.requireWritable(store, tenant);
+        return Catalog.timelineIds(store, tenant.tenant().name());
     }
 
     /// Returns whether a tenant has neither data nor a backup of its own.

@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.UUID;
 
 /// Compares a tenant's stored objects with its backup mark, and deletes those that have expired.
 /// Without the comparison, a backup would go on adding segments to a location that was emptied or
@@ -69,8 +70,11 @@ final class Upkeep {
         if (!HostedTenant.isRestorable(before)) {
             return timeline;
         }
-        if (timeline.restorable().stream()
-                .noneMatch(name -> name.sequence() >= before.getSequence())) {
+        if (!reaches(timeline, before)) {
+            requireWritable(store, tenant);
+            if (reaches(Timeline.list(store, timeline.id()), before)) {
+                return null;
+            }
             LOG.warn(
                     "timeline {} lacks objects that were written to it: a new base follows",
                     timeline.id());
@@ -88,6 +92,17 @@ final class Upkeep {
             var _ = Marks.change(tenant, mark -> mark.setRequestedBase(mark.getSequence() + 1));
         }
         return timeline;
+    }
+
+    private static boolean reaches(Timeline timeline, BackupMark mark) {
+        return timeline.restorable().stream()
+                .anyMatch(name -> name.sequence() >= mark.getSequence());
+    }
+
+    /// Checks that an upload can begin, before an empty listing is believed. A share that is not
+    /// mounted lists as empty too.
+    static void requireWritable(ObjectStore store, HostedTenant tenant) throws IOException {
+        store.create(tenant.tenant().name() + "/probe-" + UUID.randomUUID()).close();
     }
 
     /// Returns whether another cluster, or this one before its disks were put back, has written more
