@@ -42,6 +42,9 @@ final class Table {
         return unit == 0
                 ? bytes + " B"
                 : String.format(
-                        Locale.ROOT, "%.1f %s", bytes / Math.pow(1000, unit), units.get(unit));
+                        Locale.ROOT,
+                        "%.1f %s",
+                        (double) bytes / Math.pow(1000, unit),
+                        units.get(unit));
     }
 }
