@@ -12,6 +12,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 
 /// Runs the contract of all stores on a bucket of a real server.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -27,6 +28,11 @@ abstract class BucketContract extends ObjectStoreContract {
         TestCluster.deleteTree(directory);
         server = start(directory);
         client = server.client();
+        // A bucket that has had no upload is a case of its own, and rclone cannot list it.
+        try (ObjectStore fresh = server.store("fresh")) {
+            fresh.discardUploads("", Instant.now());
+            write(fresh, "object", random(PART_BYTES + 1));
+        }
     }
 
     @AfterAll

@@ -145,8 +145,13 @@ final class S3Store implements ObjectStore {
         String prefix = prefixOf(folder);
         ListMultipartUploadsRequest request =
                 ListMultipartUploadsRequest.builder().bucket(bucket.name()).prefix(prefix).build();
+        // This error is rclone's way of saying that the bucket has had no uploads.
         ListMultipartUploadsResponse page =
-                calls("list the uploads in", prefix).run(s3 -> s3.listMultipartUploads(request));
+                calls("list the uploads in", prefix)
+                        .runUnless("NoSuchUpload", s3 -> s3.listMultipartUploads(request));
+        if (page == null) {
+            return;
+        }
         for (MultipartUpload upload : page.uploads()) {
             S3Calls calls = calls("discard the upload of", upload.key());
             if (upload.key().startsWith(prefix)
