@@ -38,7 +38,7 @@ final class Table {
     /// Prints a size with a decimal unit.
     static String bytes(long bytes) {
         List<String> units = List.of("B", "KB", "MB", "GB", "TB");
-        int unit = (int) Math.min(units.size() - 1, Math.log10(Math.max(1, bytes)) / 3);
+        int unit = (int) Math.min(units.size() - 1, Math.log10(Math.max(1, (double) bytes)) / 3);
         return unit == 0
                 ? bytes + " B"
                 : String.format(
