@@ -145,6 +145,13 @@
     </dependency>
     <dependency>
       <groupId>io.lattice</groupId>
+      <artifactId>lattice-statemachine</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lattice</groupId>
       <artifactId>lattice-raft</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
@@ -203,13 +210,6 @@
         </property>
       </activation>
       <dependencies>
-        <dependency>
-          <groupId>io.lattice</groupId>
-          <artifactId>lattice-statemachine</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
         <dependency>
           <groupId>io.lattice</groupId>
           <artifactId>lattice-cp</artifactId>

@@ -22,18 +22,16 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
-
-import org.apache.ratis.server.RaftConfiguration;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.ratis.server.RaftConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Gives the client-facing services access to one Raft group: its write path, its read path, its
 /// state and its membership.

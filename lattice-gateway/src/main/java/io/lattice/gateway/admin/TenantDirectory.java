@@ -1,18 +1,15 @@
 package io.lattice.gateway.admin;
 
 import com.google.common.base.Ascii;
-
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.raft.GroupHandle;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Finds the tenants that this node hosts, in whichever of its Raft groups. Thread-safe.
 ///

@@ -1,11 +1,9 @@
 package io.lattice.gateway.admission;
 
 import io.grpc.Status;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Collections;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// Decides which clients may call the administrative methods that affect all tenants: membership
 /// changes, MoveLeader, Defragment, Downgrade, and the calls for backups and imports. Immutable.

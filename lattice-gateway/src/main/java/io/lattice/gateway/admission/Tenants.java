@@ -1,9 +1,6 @@
 package io.lattice.gateway.admission;
 
 import io.lattice.cp.manifest.Manifest;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -11,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Indexes the tenants of one manifest (the control plane's description of the tenants) and
 /// determines which of them a connection may use. Immutable except for the tenants' rate meters.

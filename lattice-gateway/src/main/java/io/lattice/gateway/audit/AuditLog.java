@@ -3,7 +3,6 @@ package io.lattice.gateway.audit;
 import static io.lattice.gateway.audit.LogField.keyValue;
 
 import com.google.protobuf.Message;
-
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -16,18 +15,15 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.lattice.gateway.security.SubjectNames;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A gRPC interceptor that writes the audit log: who made each call, what it requested, and the
 /// outcome. It logs one line per call to the logger [#LOGGER], and one more line for each request

@@ -2,7 +2,6 @@ package io.lattice.gateway.auth;
 
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmRequest.AlarmAction;
-
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

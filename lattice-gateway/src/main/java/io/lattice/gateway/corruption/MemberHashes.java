@@ -10,11 +10,6 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.DataHash;
 import io.lattice.statemachine.query.DataPart;
 import io.lattice.statemachine.storage.DamagedStoreException;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +21,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Computes and collects the hashes for the [CorruptionCheck]. The check compares a tenant's data
 /// in parts of bounded size: a range of keys, a range of the history, or the users and roles. It

@@ -11,7 +11,6 @@ import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
-
 import java.util.List;
 import java.util.stream.Stream;
 

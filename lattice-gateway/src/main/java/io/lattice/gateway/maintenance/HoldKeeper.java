@@ -4,11 +4,6 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.Proposals;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.Keyspace;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -17,6 +12,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Gives up a backup's hold when it costs too much. The hold keeps compacted history on disk until
 /// the backup has it. The leader gives it up if it has not moved for too long, or if the tenant is

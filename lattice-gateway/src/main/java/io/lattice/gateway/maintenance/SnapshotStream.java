@@ -1,7 +1,6 @@
 package io.lattice.gateway.maintenance;
 
 import com.google.protobuf.UnsafeByteOperations;
-
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -17,17 +16,15 @@ import io.lattice.statemachine.bbolt.BoltWriter;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Streams a snapshot of one tenant's data (its keyspace) to a client for the `Snapshot` call. It
 /// sends a database file in etcd's format, followed by the file's SHA-256. The data is sent in

@@ -15,10 +15,6 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.OnDemandThread;
 import io.lattice.statemachine.txn.Outcome;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +25,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Measures how much each tenant of a Raft group stores on this node, and enforces the tenant's
 /// storage quota. Tenants without a quota are not measured.

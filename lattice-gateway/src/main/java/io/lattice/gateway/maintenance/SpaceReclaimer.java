@@ -6,16 +6,14 @@ import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.ReadView;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Reclaims the disk space of a tenant's deleted and compacted data on this node, on demand: for a
 /// `Defragment` call, or when [SpaceKeeper] finds the tenant over its quota. RocksDB also reclaims

@@ -9,7 +9,6 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
-
 import org.jspecify.annotations.Nullable;
 
 /// A gRPC interceptor that keeps clients away from a tenant that is being imported. Calls fail with

@@ -9,11 +9,9 @@ import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Proposes the commands of background tasks and of administrative calls.
 public final class Proposals {

@@ -7,10 +7,8 @@ import io.grpc.ServiceDescriptor;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmRequest.AlarmAction;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class RequiredRoleTest {
     /// A method that is added to the API is root's until somebody decides otherwise.

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
@@ -13,11 +12,9 @@ import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
-
+import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
 
 /// Whatever a client asks for can be applied once it has passed the checks: what is in the log and can't be applied ends every node, at
 /// each start.

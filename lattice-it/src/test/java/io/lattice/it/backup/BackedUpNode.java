@@ -1,7 +1,6 @@
 package io.lattice.it.backup;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.TenantChannels;
@@ -18,7 +17,6 @@ import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

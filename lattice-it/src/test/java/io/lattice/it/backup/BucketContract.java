@@ -3,16 +3,13 @@ package io.lattice.it.backup;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.server.backup.objects.ObjectStore;
-
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.TestInstance;
-
-import software.amazon.awssdk.services.s3.S3Client;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /// Runs the contract of all stores on a bucket of a real server.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

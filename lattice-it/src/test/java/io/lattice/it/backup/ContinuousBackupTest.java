@@ -2,11 +2,9 @@ package io.lattice.it.backup;
 
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -19,11 +17,6 @@ import io.lattice.it.manifest.ControlPlane;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.store.BackupMark;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +24,9 @@ import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Real nodes back up to a folder, lose everything, and are restored.
 class ContinuousBackupTest {

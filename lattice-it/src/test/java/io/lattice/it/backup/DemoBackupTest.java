@@ -7,16 +7,14 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// `scripts/demo-backup`, which `make demo-backup` runs.
 @Tag("faults")

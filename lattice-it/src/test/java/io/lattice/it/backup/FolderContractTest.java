@@ -7,10 +7,6 @@ import io.lattice.it.cluster.Command;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.S3Options;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +14,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class FolderContractTest extends ObjectStoreContract {
     @TempDir Path directory;

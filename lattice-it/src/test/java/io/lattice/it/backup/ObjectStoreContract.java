@@ -8,13 +8,6 @@ import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.ObjectStore.Entry;
 import io.lattice.server.backup.objects.Upload;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -24,6 +17,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What every [ObjectStore] must do. Each subclass runs it on one kind of store.
 abstract class ObjectStoreContract {

@@ -1,7 +1,6 @@
 package io.lattice.it.broken;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.peer.LeaveReply;
@@ -15,7 +14,6 @@ import io.lattice.statemachine.mvcc.WriteTxn;
 import io.lattice.statemachine.raft.ApplyListener;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.txn.Outcome;
-
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.channels.FileChannel;

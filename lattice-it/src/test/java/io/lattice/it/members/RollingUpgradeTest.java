@@ -3,19 +3,12 @@ package io.lattice.it.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.mvccpb.KeyValue;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,8 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A cluster is upgraded node by node while a client writes, to a version that differs by its feature level only. All are killed for it.
 /// One node goes back on the way. Once all are upgraded, the old version refuses to start.

@@ -6,10 +6,6 @@ import io.lattice.it.Launcher;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.cluster.Tools;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +14,8 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /// A few rounds of `scripts/robustness`, with other faults each day. Its command plays them again.
 @Tag("faults")

@@ -1,7 +1,6 @@
 package io.lattice.it.telemetry;
 
 import io.lattice.it.cluster.Tools;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,8 @@
 package io.lattice.raft.member;
 
 import com.google.common.net.HostAndPort;
-
 import io.lattice.raft.write.Durability;
 import io.lattice.statemachine.backup.RestoredState;
-
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -4,9 +4,6 @@ import io.lattice.raft.files.TextFiles;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.storage.FileTrees;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -15,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the `IDENTITY` file, which marks a node's data directory and log directory as
 /// belonging together. Both directories hold a copy with the same content.

@@ -6,9 +6,6 @@ import io.lattice.proto.peer.StoredRequest;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -20,6 +17,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Delays the responses to writes until all voters have the writes on disk, if the group uses
 /// [Durability#SYNC]. In the other modes, responses are delivered immediately.

@@ -4,12 +4,10 @@ import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.raft.BatchMessage;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// A log entry that the leader has submitted to Raft and not yet applied, with the proposals that
 /// it contains. A proposal is a batch of client commands from one node. The leader combines its own

@@ -5,15 +5,13 @@ import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.apply.LogPosition;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Implements the leader's half of a [Proposer]. It combines the commands of this node's clients
 /// and the proposals (batches of commands) forwarded by followers into log entries. It has one

@@ -2,9 +2,6 @@ package io.lattice.raft.write;
 
 import io.lattice.proto.command.Proposal;
 import io.lattice.raft.write.CommandQueue.Pending;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -12,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Builds this node's proposals (batches of commands) from the command queue. It tracks them by
 /// sequence number while they are in flight or their outcome is unknown, so that the callers get

@@ -10,9 +10,6 @@ import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -20,6 +17,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Batches concurrent mutations into Raft log entries, and delivers each outcome to its caller. The
 /// leader has one entry in flight at a time, unless its followers are far away ([Overlap]). The

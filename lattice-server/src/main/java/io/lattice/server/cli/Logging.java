@@ -12,7 +12,6 @@ import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.FilterReply;
-
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LatticeConfig.LogLevel;
@@ -23,14 +22,12 @@ import io.lattice.server.observability.EtcdLog;
 import io.lattice.server.observability.JsonLines;
 import io.lattice.server.observability.LogForm;
 import io.lattice.server.observability.PlainLines;
-
+import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
-
-import java.nio.file.Path;
-import java.util.List;
 
 /// Configures Logback for the process. By default the log goes to standard output, where the
 /// service manager or container runtime collects it.

@@ -2,21 +2,18 @@ package io.lattice.server.cli;
 
 import io.lattice.server.client.ClusterAddress;
 import io.lattice.server.migrate.Migration;
-
-import org.jspecify.annotations.Nullable;
-
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
-
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /// Implements `lattice migrate --from URL,… --to URL,…`, which copies the keys and leases of a live
 /// cluster into another cluster and keeps them synchronized. It runs until it is stopped or fails.

@@ -1,7 +1,6 @@
 package io.lattice.server.client;
 
 import com.google.protobuf.ByteString;
-
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
@@ -23,13 +22,11 @@ import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// A blocking etcd client that fails over among a cluster's endpoints. It retries
 /// transient failures for a limited time, so requests must be idempotent. Thread-safe.

@@ -2,10 +2,8 @@ package io.lattice.server.client;
 
 import io.grpc.Status;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /// Thrown when a cluster rejects a request, or when none of its endpoints
 /// responds before the retry timeout.

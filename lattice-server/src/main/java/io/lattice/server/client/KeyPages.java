@@ -1,16 +1,13 @@
 package io.lattice.server.client;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.mvccpb.KeyValue;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /// Iterates over a range of a cluster's keys in key order. It fetches one page per request, so that
 /// the keys need not fit into memory. Confined to one thread.

@@ -3,10 +3,8 @@ package io.lattice.server.config;
 import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.S3Options;
-
-import org.jspecify.annotations.Nullable;
-
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /// The configuration sections `backup` and `encryption`.
 ///

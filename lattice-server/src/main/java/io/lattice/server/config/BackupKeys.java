@@ -6,9 +6,6 @@ import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.time.Durations;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -18,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Defines the keys of the sections `backup` and `encryption`, and reads their values.
 final class BackupKeys {

@@ -25,9 +25,6 @@ import io.lattice.server.config.LatticeConfig.Telemetry;
 import io.lattice.server.config.LatticeConfig.Tenants;
 import io.lattice.server.config.LatticeConfig.TokenKind;
 import io.lattice.server.config.LatticeConfig.Tuning;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -37,6 +34,7 @@ import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Builds a [LatticeConfig] from the raw settings of all sources. It fills in defaults, derives
 /// values from other keys, and collects the problems with single keys, with combinations of keys,

@@ -16,7 +16,6 @@ import io.lattice.server.config.LatticeConfig.FsyncPolicy;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Peer;
 import io.lattice.server.config.LatticeConfig.TokenKind;
-
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,9 +4,6 @@ import io.lattice.gateway.admission.Capacity;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.gateway.wire.HostPort;
-
-import org.jspecify.annotations.Nullable;
-
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The complete configuration of one node, with every default filled in. It is immutable, and
 /// always satisfies the range of each key ([ConfigKeys]) and the rules between keys

@@ -1,11 +1,6 @@
 package io.lattice.server.config;
 
 import io.lattice.server.config.ConfigException.Problem;
-
-import org.jspecify.annotations.Nullable;
-import org.tomlj.TomlArray;
-import org.tomlj.TomlTable;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,6 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.tomlj.TomlArray;
+import org.tomlj.TomlTable;
 
 /// Collects the raw value of each configuration key from the file, the environment and the command
 /// line, together with the problems found. A later source overrides an earlier one. Confined to the

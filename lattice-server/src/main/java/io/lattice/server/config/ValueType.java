@@ -3,12 +3,6 @@ package io.lattice.server.config;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.wire.ListenAddress;
 import io.lattice.gateway.wire.SocketFile;
-
-import org.jspecify.annotations.Nullable;
-import org.tomlj.Toml;
-import org.tomlj.TomlArray;
-import org.tomlj.TomlParseResult;
-
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.InvalidPathException;
@@ -23,6 +17,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.tomlj.Toml;
+import org.tomlj.TomlArray;
+import org.tomlj.TomlParseResult;
 
 /// Describes how the value of a configuration key is parsed and which values are valid. Values from
 /// the environment and the command line are strings. They pass through `fromText` first, so that

@@ -2,7 +2,6 @@ package io.lattice.server.etcdflags;
 
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.backup.EtcdDirectory;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

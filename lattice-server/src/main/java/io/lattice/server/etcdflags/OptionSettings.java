@@ -3,9 +3,6 @@ package io.lattice.server.etcdflags;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
-
-import org.tomlj.Toml;
-
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.tomlj.Toml;
 
 /// Collects the Lattice configuration keys derived from etcd options. It remembers which option
 /// each key came from, so that error messages can name the option instead of the key.

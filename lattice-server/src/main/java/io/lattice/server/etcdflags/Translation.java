@@ -5,7 +5,6 @@ import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LogOutputs;
 import io.lattice.statemachine.backup.EtcdDirectory;
 import io.lattice.statemachine.txn.RequestChecks;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

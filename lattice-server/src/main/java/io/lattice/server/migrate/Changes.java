@@ -8,12 +8,10 @@ import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// Streams all key changes of a migration's source cluster from a given revision onwards, using a
 /// watch on all keys. If a node fails, the watch resumes on the next endpoint. The stream fails if

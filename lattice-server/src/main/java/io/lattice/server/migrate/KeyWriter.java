@@ -1,7 +1,6 @@
 package io.lattice.server.migrate;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.etcdserverpb.Compare;
 import io.lattice.proto.etcdserverpb.Compare.CompareResult;
 import io.lattice.proto.etcdserverpb.Compare.CompareTarget;
@@ -16,14 +15,12 @@ import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /// Writes migrated keys to the target cluster, batching several changes into each transaction.
 ///

@@ -12,9 +12,6 @@ import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -23,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Mirrors the source cluster's leases in the target cluster during a migration. Each lease is
 /// granted under the same id, and is renewed for as long as it exists in the source. After

@@ -1,7 +1,6 @@
 package io.lattice.server.migrate;
 
 import com.google.protobuf.ByteString;
-
 import io.grpc.Status;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
@@ -13,9 +12,6 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.client.KeyPages;
 import io.lattice.server.migrate.KeyWriter.Change;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -24,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Copies the keys and leases of a live source cluster into a target cluster, and then keeps the
 /// target synchronized, unless a single pass was requested. Revisions, key history, users and roles

@@ -5,7 +5,6 @@ import io.lattice.proto.admin.TenantBackup;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.observability.BackupState;
 import io.lattice.statemachine.keyspace.Keyspace;
-
 import java.time.Instant;
 
 /// Describes a tenant's backup for the metrics and the status page. May be used from any thread.

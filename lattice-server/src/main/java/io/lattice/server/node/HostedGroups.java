@@ -7,11 +7,6 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -31,6 +26,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Opens, tracks and closes the Raft groups on this node, as directed by the manifest (the
 /// description of the tenants and of the nodes that host each group).

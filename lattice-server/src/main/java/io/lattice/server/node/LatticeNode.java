@@ -49,11 +49,6 @@ import io.lattice.server.observability.NodeSnapshot;
 import io.lattice.server.observability.SlowRequests;
 import io.lattice.server.observability.Telemetry;
 import io.lattice.statemachine.storage.StoreOptions;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +65,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// One running Lattice node. It wires together the Raft groups, their stores, the client port and
 /// telemetry, and defines the order in which they start and stop. An instance is started and

@@ -9,14 +9,12 @@ import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Completes a rolling upgrade by raising a Raft group's feature level, the replicated number that
 /// determines which features the members may use. Once all members run a version with a higher

@@ -23,10 +23,6 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -42,6 +38,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Collects a node's current state into a [NodeSnapshot] for the metrics and the status page. A
 /// dedicated thread periodically runs the expensive checks: it probes whether linearizable reads

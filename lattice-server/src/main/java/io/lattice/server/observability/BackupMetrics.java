@@ -1,8 +1,7 @@
 package io.lattice.server.observability;
 
 import io.lattice.proto.store.BackupMark;
-import io.prometheus.client.Collector.Type;
-
+import io.prometheus.client.Collector;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +80,8 @@ final class BackupMetrics {
     }
 
     private MetricFamilies.Family family(String name, String help) {
-        Type type = name.endsWith("_total") ? Type.COUNTER : Type.GAUGE;
+        Collector.Type type =
+                name.endsWith("_total") ? Collector.Type.COUNTER : Collector.Type.GAUGE;
         return added.computeIfAbsent(name, _ -> families.labelled(name, type, help, "tenant"));
     }
 }

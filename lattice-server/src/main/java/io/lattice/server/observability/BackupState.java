@@ -1,7 +1,6 @@
 package io.lattice.server.observability;
 
 import io.lattice.proto.admin.TenantBackup;
-
 import java.time.Duration;
 
 /// What a node reports about the continuous backup of one tenant. It comes from the replicated

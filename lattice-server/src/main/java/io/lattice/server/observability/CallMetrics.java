@@ -13,7 +13,6 @@ import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.prometheus.client.Collector;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -4,7 +4,6 @@ import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.observability.NodeSnapshot.Consensus;
 import io.lattice.server.observability.NodeSnapshot.Tenant;
 import io.prometheus.client.Collector;
-
 import java.util.List;
 import java.util.function.Supplier;
 

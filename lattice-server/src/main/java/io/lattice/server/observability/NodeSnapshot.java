@@ -4,12 +4,10 @@ import io.lattice.cp.cache.CacheState;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// The state of a node at one instant, as shown by the metrics and the status page. It is unrelated
 /// to Raft snapshots.

@@ -2,11 +2,7 @@ package io.lattice.server.observability;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
-
 import io.lattice.gateway.audit.VisibleText;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -17,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Produces the node's status page for operators: one static HTML page, and the JSON object that
 /// the page fetches every two seconds. The page computes rates itself from two successive readings

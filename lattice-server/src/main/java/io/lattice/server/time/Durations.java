@@ -1,10 +1,9 @@
 package io.lattice.server.time;
 
-import org.jspecify.annotations.Nullable;
-
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Reads and prints durations such as `10s`, `1h30m` and `7d`.
 public final class Durations {

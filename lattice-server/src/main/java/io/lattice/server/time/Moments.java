@@ -1,7 +1,6 @@
 package io.lattice.server.time;
 
 import com.google.common.base.Splitter;
-
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;

@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.server.backup.keyring.KeyringFile;
 import io.lattice.server.backup.keyring.KeyringSource;
-
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-
-import java.nio.file.Files;
-import java.nio.file.Path;
 
 class KeyringConfigTest extends ConfigFixture {
     private static final String KEYRING = MINIMAL + "encryption.keyring_path = \"keyring\"\n";

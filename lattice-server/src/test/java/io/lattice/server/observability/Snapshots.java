@@ -6,12 +6,10 @@ import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Pictures of a node for tests.
 final class Snapshots {

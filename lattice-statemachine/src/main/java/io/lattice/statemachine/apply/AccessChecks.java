@@ -8,7 +8,6 @@ import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.txn.LeasedKeys;
 import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
-
 import org.jspecify.annotations.Nullable;
 
 /// Checks at apply time whether the user who sent a command has permission to run it. The check

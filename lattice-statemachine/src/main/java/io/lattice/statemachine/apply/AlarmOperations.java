@@ -11,12 +11,10 @@ import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
 import io.lattice.statemachine.txn.ResponseHeaders;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Activates and deactivates a tenant's etcd alarms (NOSPACE and CORRUPT), and decides which
 /// commands the active alarms forbid. NOSPACE forbids puts, transactions that contain a put, and

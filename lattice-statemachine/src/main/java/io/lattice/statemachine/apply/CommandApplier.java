@@ -21,7 +21,6 @@ import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.ResponseBudget;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.txn.TxnExecutor;
-
 import org.jspecify.annotations.Nullable;
 
 /// Applies one replicated command, such as a put, a transaction or a lease grant. It first checks

@@ -22,14 +22,12 @@ import io.lattice.statemachine.storage.WriteBuffer;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseBudget;
 import io.lattice.statemachine.txn.ResponseHeaders;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Applies committed Raft log entries to the store, normally with one atomic write batch per entry.
 /// An entry holds a list of proposals, and a proposal holds the commands (client requests or

@@ -16,7 +16,6 @@ import io.lattice.statemachine.transfer.HistoryOrder;
 import io.lattice.statemachine.transfer.UserRecords;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
-
 import org.jspecify.annotations.Nullable;
 
 /// Applies the steps that copy a history into a keyspace, and keeps clients' commands away from the

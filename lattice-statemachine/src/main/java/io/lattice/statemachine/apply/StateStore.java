@@ -22,13 +22,11 @@ import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// The on-disk state machine of one Raft group. It applies log entries in order and exposes the
 /// latest state to readers through views, which are consistent read snapshots. The state is divided

@@ -1,7 +1,6 @@
 package io.lattice.statemachine.backup;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
 import io.lattice.proto.etcdserverpb.AlarmMember;
@@ -17,7 +16,6 @@ import io.lattice.statemachine.mvcc.HistoryWriter;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

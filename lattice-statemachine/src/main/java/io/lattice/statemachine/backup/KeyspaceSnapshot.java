@@ -1,7 +1,6 @@
 package io.lattice.statemachine.backup;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
 import io.lattice.proto.etcdserverpb.AlarmMember;
@@ -15,7 +14,6 @@ import io.lattice.statemachine.mvcc.RecordCodec;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
-
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

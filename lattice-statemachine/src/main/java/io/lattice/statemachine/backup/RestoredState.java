@@ -8,7 +8,6 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.storage.WriteBuffer;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

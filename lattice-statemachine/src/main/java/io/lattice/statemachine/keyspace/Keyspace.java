@@ -4,7 +4,6 @@ import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.auth.AuthState;
-
 import java.util.List;
 
 /// The state of one keyspace, apart from its keys and leases, at one point in the log. A keyspace

@@ -20,13 +20,11 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// Collects all changes of one Raft log entry for a single atomic write to the store. An entry can
 /// hold many commands, from different clients. They are applied in order, and each sees the effects

@@ -4,7 +4,6 @@ import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.WriteBuffer;
-
 import org.jspecify.annotations.Nullable;
 
 /// Writes changes to the history, that is, to the column families `events` and `versions`.

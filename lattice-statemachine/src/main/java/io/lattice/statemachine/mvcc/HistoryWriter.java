@@ -1,7 +1,6 @@
 package io.lattice.statemachine.mvcc;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.history.TimeMark;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.FeatureLevel;
@@ -12,11 +11,9 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// Imports the MVCC history of one keyspace (one tenant's keys) into a store that is not serving
 /// yet, as a snapshot restore does. The caller passes the changes in revision order, and they are

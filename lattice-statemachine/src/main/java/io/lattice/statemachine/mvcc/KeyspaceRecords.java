@@ -2,7 +2,6 @@ package io.lattice.statemachine.mvcc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-
 import io.lattice.proto.etcdserverpb.AlarmResponse;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
@@ -12,7 +11,6 @@ import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StorageException;
 import io.lattice.statemachine.storage.WriteBuffer;
-
 import java.util.Arrays;
 
 /// Stores and loads the components of a [Keyspace] as entries of the `meta` column family.

@@ -156,13 +156,7 @@ public final class ReadView implements AutoCloseable {
     public void passKeys(KeyRange range, long revision, KeyReader.Sink sink) {
         long at = VisibleKeys.orLatest(revision, revision(KeyCodec.keyspaceOf(range.lower())));
         try (PassingReader reader = snapshot.passing()) {
-            var _ =
-                    new VisibleKeys(reader, state.sweeps())
-                            .scan(
-                                    range,
-                                    at,
-                                    RecordPart.WHOLE,
-                                    sink);
+            var _ = new VisibleKeys(reader, state.sweeps()).scan(range, at, RecordPart.WHOLE, sink);
         }
     }
 

@@ -4,7 +4,6 @@ import static io.lattice.statemachine.storage.KeyCodec.getInt;
 import static io.lattice.statemachine.storage.KeyCodec.getLong;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.lattice.proto.command.ClusterMembers;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.store.EntryPart;
@@ -20,7 +19,6 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StorageException;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
-
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,7 +1,6 @@
 package io.lattice.statemachine.mvcc;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.store.Sweep;
 import io.lattice.statemachine.count.KeyCounts;
 import io.lattice.statemachine.keyspace.Revision;
@@ -11,12 +10,10 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Performs one step of the oldest unfinished sweep. A sweep is a large deletion that takes effect
 /// at once but is written to the store in steps; see [Sweeps]. A step writes the deletion of a

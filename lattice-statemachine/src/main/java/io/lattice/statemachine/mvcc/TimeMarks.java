@@ -6,10 +6,8 @@ import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// Reads when the revisions of a keyspace were made. A time mark is stored for the keyspace's first
 /// revision in each second of the leader's clock. The revisions up to the next mark belong to the

@@ -1,19 +1,16 @@
 package io.lattice.statemachine.mvcc;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.store.Sweep;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.WriteBuffer;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The write transaction of one command on one keyspace (one tenant's keys). All of its changes
 /// share the keyspace's next main revision. Reads see the transaction's own changes and those of

@@ -21,13 +21,11 @@ import io.lattice.statemachine.txn.ReadOnlyTxn;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.ResponseHeaders;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Executes read requests (Range, RangeStream, read-only Txn, HashKV and Hash) against one view,
 /// which is a consistent snapshot of the store. Each request addresses one keyspace, that is, one

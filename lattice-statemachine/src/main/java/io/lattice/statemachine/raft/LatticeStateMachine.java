@@ -17,7 +17,14 @@ import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
-
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -37,15 +44,6 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /// The Ratis state machine of one Raft group. It applies committed batches of commands to a
 /// [StateStore] in log order. Each log entry is one batch, which can combine the commands of many

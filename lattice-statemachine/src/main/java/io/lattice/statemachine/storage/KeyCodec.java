@@ -1,7 +1,6 @@
 package io.lattice.statemachine.storage;
 
 import com.google.protobuf.ByteString;
-
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

@@ -15,11 +15,9 @@ import io.lattice.statemachine.mvcc.TimeMarks;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
 
 /// Passes the history of one keyspace in a view to a sink, with memory that does not depend on the
 /// amount. The caller keeps the view open.

@@ -14,7 +14,6 @@ import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
-
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 

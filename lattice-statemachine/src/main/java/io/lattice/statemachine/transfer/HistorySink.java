@@ -1,7 +1,6 @@
 package io.lattice.statemachine.transfer;
 
 import io.lattice.proto.history.HistoryRecord;
-
 import java.io.IOException;
 
 /// Receives the records of a history in order.

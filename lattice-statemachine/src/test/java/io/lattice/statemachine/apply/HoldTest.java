@@ -6,7 +6,6 @@ import static io.lattice.statemachine.apply.Requests.delete;
 import static io.lattice.statemachine.apply.Requests.put;
 import static io.lattice.statemachine.apply.Requests.range;
 import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,16 +19,14 @@ import io.lattice.statemachine.mvcc.TimeMarks;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Time marks, and the hold that keeps compacted history for a backup.
 class HoldTest {

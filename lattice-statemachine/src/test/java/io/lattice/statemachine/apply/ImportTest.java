@@ -5,7 +5,6 @@ import static io.lattice.statemachine.apply.Requests.key;
 import static io.lattice.statemachine.apply.Requests.put;
 import static io.lattice.statemachine.apply.Requests.range;
 import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,12 +28,6 @@ import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.transfer.HistoryExport;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,6 +36,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Imports through the log: they are exact, may be repeated, and keep clients out until they end.
 class ImportTest {

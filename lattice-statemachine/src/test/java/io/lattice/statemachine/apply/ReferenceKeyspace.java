@@ -2,7 +2,6 @@ package io.lattice.statemachine.apply;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.proto.etcdserverpb.CompactionResponse;
@@ -23,9 +22,6 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -36,6 +32,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// What etcd's key-value semantics say, as plainly as possible: a full copy of the keys for every revision. The oracle of the
 /// model tests; shares no code with what it checks.

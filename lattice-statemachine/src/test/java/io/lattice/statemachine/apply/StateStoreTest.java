@@ -5,12 +5,10 @@ import static io.lattice.statemachine.apply.Requests.compact;
 import static io.lattice.statemachine.apply.Requests.delete;
 import static io.lattice.statemachine.apply.Requests.put;
 import static io.lattice.statemachine.apply.Requests.range;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
@@ -29,10 +27,6 @@ import io.lattice.statemachine.storage.WriteBuffer;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -43,6 +37,8 @@ import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class StateStoreTest {
     private static final int KEYSPACE = StoreDriver.KEYSPACE;

@@ -10,7 +10,6 @@ import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.watch.WatchHub;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

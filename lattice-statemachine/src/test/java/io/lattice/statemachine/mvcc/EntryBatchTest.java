@@ -7,11 +7,9 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
-
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
 
 final class EntryBatchTest {
     @TempDir Path root;

@@ -1,13 +1,12 @@
 package io.lattice.server.backup.commands;
 
+import java.util.List;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
-
-import java.util.List;
-import java.util.Map;
 
 /// Lists the commands of this package.
 public final class BackupCommands {

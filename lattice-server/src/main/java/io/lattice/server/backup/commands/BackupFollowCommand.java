@@ -6,20 +6,17 @@ import io.lattice.server.backup.restore.Standby;
 import io.lattice.server.backup.restore.Target;
 import io.lattice.server.backup.restore.TenantRestore;
 import io.lattice.server.client.EtcdClient;
-
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Map;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.util.Map;
-import java.util.concurrent.Callable;
 
 /// Implements `lattice backup follow`.
 @Command(

@@ -9,20 +9,17 @@ import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
-
-import org.jspecify.annotations.Nullable;
-
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
-
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /// The options that say where a backup is and how to read it. They default to a node's
 /// configuration file, if one is named.

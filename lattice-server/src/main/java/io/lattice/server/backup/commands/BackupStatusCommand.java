@@ -1,21 +1,12 @@
 package io.lattice.server.backup.commands;
 
 import com.google.protobuf.util.JsonFormat;
-
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.mvcc.TimeMarks;
-
-import picocli.CommandLine.Command;
-import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -24,6 +15,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /// Implements `lattice backup status`.
 @Command(

@@ -3,20 +3,17 @@ package io.lattice.server.backup.commands;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Verification;
-
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Map;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.util.Map;
-import java.util.concurrent.Callable;
 
 /// Implements `lattice backup verify`.
 @Command(

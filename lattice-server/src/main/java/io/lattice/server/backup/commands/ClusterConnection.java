@@ -2,17 +2,8 @@ package io.lattice.server.backup.commands;
 
 import com.google.common.base.Splitter;
 import com.google.common.base.Strings;
-
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.client.ClusterAddress;
-
-import org.jspecify.annotations.Nullable;
-
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
-
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -21,6 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /// The options with which a command connects to a cluster. They are etcdctl's, and default to its
 /// environment variables.

@@ -1,9 +1,5 @@
 package io.lattice.server.backup.commands;
 
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -12,6 +8,9 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Set;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /// The option `--yes`, and the question that is asked without it.
 final class Confirmation {
@@ -26,8 +25,7 @@ final class Confirmation {
 
     /// Asks like [#require], but takes no answer from a pipe or a file.
     void requireAtTerminal(String question) throws IOException {
-        Console console = System.console();
-        if (!yes && (console == null || !console.isTerminal())) {
+        if (!yes && !isAtTerminal()) {
             throw new IOException(
                     "nothing was changed: found no terminal to ask at; allowed a terminal, or the option --yes");
         }
@@ -55,5 +53,12 @@ final class Confirmation {
         if (!Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT))) {
             throw new IOException("nothing was changed");
         }
+    }
+
+    /// Returns whether the command's input and output are a terminal.
+    @SuppressWarnings("SystemConsoleNull") // Since Java 25, there is again none without a terminal.
+    static boolean isAtTerminal() {
+        Console console = System.console();
+        return console != null && console.isTerminal();
     }
 }

@@ -1,9 +1,8 @@
 package io.lattice.server.backup.commands;
 
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-
-import java.util.Map;
 
 /// Lists the commands for keyrings and encrypted backups.
 final class EncryptionCommands {

@@ -2,18 +2,16 @@ package io.lattice.server.backup.commands;
 
 import io.lattice.server.backup.keyring.Keyring;
 import io.lattice.server.backup.keyring.KeyringFile;
-
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Path;
-import java.util.concurrent.Callable;
 
 /// Implements `lattice encryption use`.
 @Command(

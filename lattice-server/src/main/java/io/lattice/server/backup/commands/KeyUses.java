@@ -1,7 +1,6 @@
 package io.lattice.server.backup.commands;
 
 import com.google.common.collect.Iterables;
-
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.keyring.EncryptedStore;
@@ -10,9 +9,6 @@ import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.time.Moments;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -26,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /// Finds out from their headers which key each object of a backup needs. One thread uses an
 /// instance.

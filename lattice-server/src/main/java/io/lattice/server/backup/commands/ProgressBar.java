@@ -1,10 +1,7 @@
 package io.lattice.server.backup.commands;
 
 import com.google.common.base.Ascii;
-
 import io.lattice.server.backup.restore.Progress;
-
-import java.io.Console;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 
@@ -19,7 +16,7 @@ final class ProgressBar implements Progress, AutoCloseable {
     private static final String CLEAR_LINE = "\r\033[K";
 
     private final PrintWriter err;
-    private final boolean terminal = isTerminal();
+    private final boolean terminal = Confirmation.isAtTerminal();
     private long shownNanos = System.nanoTime();
     private boolean drawn;
     private String step = "";
@@ -31,11 +28,6 @@ final class ProgressBar implements Progress, AutoCloseable {
     /// @param err the command's standard error, which escapes control characters
     ProgressBar(PrintWriter err) {
         this.err = err;
-    }
-
-    private static boolean isTerminal() {
-        Console console = System.console();
-        return console != null && console.isTerminal();
     }
 
     @Override

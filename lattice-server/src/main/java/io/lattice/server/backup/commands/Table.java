@@ -1,7 +1,6 @@
 package io.lattice.server.backup.commands;
 
 import com.google.common.base.Strings;
-
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -3,7 +3,9 @@ package io.lattice.server.backup.commands;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.client.EtcdClient;
-
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -12,10 +14,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-
-import java.io.IOException;
-import java.util.Map;
-import java.util.concurrent.Callable;
 
 /// Implements `lattice tenant promote`.
 @Command(

@@ -2,14 +2,12 @@ package io.lattice.server.backup.format;
 
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.lattice.proto.history.BaseHeader;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import io.lattice.statemachine.backup.SnapshotFile;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

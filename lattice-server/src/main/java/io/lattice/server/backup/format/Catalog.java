@@ -1,7 +1,6 @@
 package io.lattice.server.backup.format;
 
 import io.lattice.server.backup.objects.ObjectStore;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,10 +2,8 @@ package io.lattice.server.backup.format;
 
 import com.google.common.io.CountingOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.Upload;
-
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;

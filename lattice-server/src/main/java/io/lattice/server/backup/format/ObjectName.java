@@ -1,8 +1,7 @@
 package io.lattice.server.backup.format;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
 
 /// The name of an object in a timeline. It tells enough to plan a restore from a listing.
 public sealed interface ObjectName {

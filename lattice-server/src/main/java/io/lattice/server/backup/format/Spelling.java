@@ -1,9 +1,6 @@
 package io.lattice.server.backup.format;
 
 import com.google.common.base.Strings;
-
-import org.jspecify.annotations.Nullable;
-
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -12,6 +9,7 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Prints and parses the parts of an [ObjectName]. Names sort by their sequence.
 final class Spelling {

@@ -2,9 +2,6 @@ package io.lattice.server.backup.format;
 
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Moments;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// The listed objects of one timeline, and what their names say can be restored. Immutable. Each
 /// object takes about 100 bytes of memory.

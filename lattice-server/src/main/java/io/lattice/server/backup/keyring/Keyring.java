@@ -1,9 +1,6 @@
 package io.lattice.server.backup.keyring;
 
 import io.lattice.raft.files.TextFiles;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -13,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The keys that may decrypt, and the active one that encrypts. Immutable. The text form is:
 ///

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.keyring;
 
 import io.lattice.statemachine.storage.FileTrees;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;

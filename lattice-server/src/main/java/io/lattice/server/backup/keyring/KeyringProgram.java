@@ -1,9 +1,7 @@
 package io.lattice.server.backup.keyring;
 
 import com.google.common.base.Ascii;
-
 import io.lattice.server.time.Durations;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;

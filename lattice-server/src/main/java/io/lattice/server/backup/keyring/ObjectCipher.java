@@ -3,18 +3,15 @@ package io.lattice.server.backup.keyring;
 import com.google.common.primitives.Bytes;
 import com.google.crypto.tink.StreamingAead;
 import com.google.crypto.tink.subtle.AesGcmHkdfStreaming;
-
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.Upload;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import org.jspecify.annotations.Nullable;
 
 /// Encrypts or decrypts one object with Tink's streaming AEAD. The header and the path are
 /// associated data, so an object is valid only in its own place. No other class uses Tink, which

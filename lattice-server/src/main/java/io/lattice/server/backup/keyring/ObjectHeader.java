@@ -1,14 +1,11 @@
 package io.lattice.server.backup.keyring;
 
 import com.google.common.primitives.Bytes;
-
 import io.lattice.server.backup.objects.BadObjectException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /// The plain beginning of an encrypted object: a magic text, the format and the id of the key.
 record ObjectHeader(String keyId) {

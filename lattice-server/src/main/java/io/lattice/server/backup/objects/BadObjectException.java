@@ -1,8 +1,7 @@
 package io.lattice.server.backup.objects;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /// Thrown when an object is missing, damaged or cannot be decrypted. Unlike with other failures of
 /// a store, trying again does not help, and other objects may be readable.

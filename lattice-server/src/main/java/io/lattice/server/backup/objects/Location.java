@@ -1,13 +1,12 @@
 package io.lattice.server.backup.objects;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The root of an [ObjectStore]: a folder, or a prefix in a bucket.
 public sealed interface Location {

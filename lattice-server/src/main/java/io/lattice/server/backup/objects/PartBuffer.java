@@ -1,8 +1,5 @@
 package io.lattice.server.backup.objects;
 
-import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.utils.Md5Utils;
-
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,6 +7,8 @@ import java.io.SequenceInputStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.utils.Md5Utils;
 
 /// Collects the body of one request, which a retry must be able to send again. It grows in small
 /// blocks, so that a small object takes little memory and a large one no contiguous part of the heap.

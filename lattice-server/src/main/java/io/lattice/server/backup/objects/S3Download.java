@@ -1,11 +1,10 @@
 package io.lattice.server.backup.objects;
 
-import software.amazon.awssdk.core.ResponseInputStream;
-import software.amazon.awssdk.services.s3.model.GetObjectResponse;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
+import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /// The content of an object in a bucket. A broken connection is always a plain [IOException], so
 /// that no reader takes it for a cut object.

@@ -2,10 +2,6 @@ package io.lattice.server.backup.objects;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.Throwables;
-
-import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
-import software.amazon.awssdk.awscore.exception.AwsServiceException;
-
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
@@ -15,8 +11,9 @@ import java.nio.file.NoSuchFileException;
 import java.security.cert.CertPathBuilderException;
 import java.util.List;
 import java.util.Objects;
-
 import javax.net.ssl.SSLException;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 
 /// Says in a few words why the SDK has failed.
 final class S3Failures {

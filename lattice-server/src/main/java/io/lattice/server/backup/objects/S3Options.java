@@ -1,10 +1,9 @@
 package io.lattice.server.backup.objects;
 
-import org.jspecify.annotations.Nullable;
-
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// How to reach an S3 bucket.
 ///

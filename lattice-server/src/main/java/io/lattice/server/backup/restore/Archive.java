@@ -8,13 +8,11 @@ import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The backups at one location, opened for reading. Its errors name what was asked for and what is
 /// there.

@@ -6,7 +6,6 @@ import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

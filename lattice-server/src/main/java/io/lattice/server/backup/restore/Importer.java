@@ -16,7 +16,6 @@ import io.lattice.statemachine.transfer.HistoryExport;
 import io.lattice.statemachine.transfer.HistoryReplay;
 import io.lattice.statemachine.transfer.HistorySink;
 import io.lattice.statemachine.txn.Refusal;
-
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.security.SecureRandom;

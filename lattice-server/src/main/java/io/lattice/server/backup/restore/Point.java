@@ -1,7 +1,6 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.server.backup.format.ObjectName;
-
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -8,9 +8,6 @@ import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.mvcc.TimeMarks;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
@@ -19,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// Finds the [Point] that a [Target] means in a timeline, and words the errors if there is none.
 record Points(ObjectStore store, Timeline timeline) {

@@ -19,9 +19,6 @@ import io.lattice.statemachine.mvcc.HistoryWriter;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.transfer.HistoryReplay;
 import io.lattice.statemachine.transfer.HistorySink;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -30,6 +27,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// Restores one tenant to one point of its backup. It loads the nearest base, and replays the
 /// segments after it. If that base is damaged, it uses an earlier one. It never skips a segment.

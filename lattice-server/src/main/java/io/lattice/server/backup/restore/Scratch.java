@@ -1,9 +1,6 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.statemachine.storage.FileTrees;
-
-import org.slf4j.LoggerFactory;
-
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -16,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.LoggerFactory;
 
 /// A private directory for the temporary files of one command. They may hold a tenant's data. The
 /// next command deletes what a killed one has left.

@@ -7,7 +7,6 @@ import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StoreOptions;
-
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.IOException;

@@ -8,13 +8,11 @@ import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.mvcc.HistoryWriter;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /// Copies a backup or a snapshot into an unused tenant of a running cluster. The source is verified
 /// in a temporary store before anything is sent. The tenant serves no clients until the caller

@@ -9,10 +9,6 @@ import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import io.lattice.statemachine.raft.OnDemandThread;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -24,6 +20,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Writes bases and prunes, for one tenant at a time, so that neither delays the segments. Only the
 /// thread that writes segments starts work here.

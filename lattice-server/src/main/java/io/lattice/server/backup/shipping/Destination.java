@@ -1,10 +1,8 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.server.backup.objects.ObjectStore;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /// The object store of a node. It is opened at its first use, and again after that has failed.
 /// Thread-safe.

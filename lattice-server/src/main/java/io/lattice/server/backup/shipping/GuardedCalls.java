@@ -3,7 +3,6 @@ package io.lattice.server.backup.shipping;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
 import io.lattice.server.time.Durations;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -136,8 +135,8 @@ final class GuardedCalls implements AutoCloseable {
                     run(_ -> upload.commit());
                 }
 
-                /// Does not wait, because the caller may have to release its view. A later upkeep
-                /// removes what a failure here leaves.
+                // Does not wait, because the caller may have to release its view. A later upkeep
+                // removes what a failure here leaves.
                 @Override
                 public void close() throws IOException {
                     var _ =

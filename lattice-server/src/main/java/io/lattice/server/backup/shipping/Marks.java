@@ -1,17 +1,14 @@
 package io.lattice.server.backup.shipping;
 
 import com.google.common.base.Ascii;
-
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.BackupMarkOrBuilder;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Changes a tenant's backup mark and waits for the result.
 final class Marks {

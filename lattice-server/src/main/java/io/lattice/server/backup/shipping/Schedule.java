@@ -2,7 +2,6 @@ package io.lattice.server.backup.shipping;
 
 import io.lattice.proto.store.BackupMark;
 import io.lattice.statemachine.keyspace.Keyspace;
-
 import java.time.Duration;
 
 /// Decides when the parts of a tenant's backup are due.

@@ -5,7 +5,6 @@ import io.lattice.server.backup.format.TimelineId;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
-
 import java.util.concurrent.CancellationException;
 
 /// One state of a tenant, from which a segment and perhaps a base are written.

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.mvcc.Change;
 import io.lattice.statemachine.mvcc.KeyRange;
@@ -9,12 +8,10 @@ import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import io.lattice.statemachine.storage.KeyCodec;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /// The history in a local copy of a backup. It is valid as long as the copy's view is open.
 final class BackupHistory implements KeyHistory {

@@ -2,7 +2,6 @@ package io.lattice.server.backup.undo;
 
 import io.lattice.server.client.EtcdException;
 import io.lattice.statemachine.txn.Refusal;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

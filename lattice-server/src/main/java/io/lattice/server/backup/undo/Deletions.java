@@ -1,13 +1,11 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.statemachine.keyspace.Revision;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Comparator;

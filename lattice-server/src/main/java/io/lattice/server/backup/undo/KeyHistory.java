@@ -1,13 +1,10 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.mvccpb.KeyValue;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The past of a tenant's keys.
 interface KeyHistory {

@@ -1,9 +1,7 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.mvccpb.KeyValue;
-
 import org.jspecify.annotations.Nullable;
 
 /// One key of a plan or of a result. Only a write has a value, a lease and a guard.

@@ -1,9 +1,7 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.gateway.audit.VisibleText;
-
 import java.util.HexFormat;
 
 /// Prints a key as one line that cannot act on a terminal or pose as another key.

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -2,7 +2,6 @@ package io.lattice.server.backup.undo;
 
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.server.client.EtcdClient;
-
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.ResponseOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
@@ -9,7 +8,6 @@ import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.KeyPages;
-
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

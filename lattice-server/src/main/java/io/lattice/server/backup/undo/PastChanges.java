@@ -13,14 +13,12 @@ import io.lattice.proto.mvccpb.Event;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the changes of a span of past revisions through a watch, so that the cost does not depend
 /// on the size of the store. If a node fails, the watch begins again on the next endpoint and skips

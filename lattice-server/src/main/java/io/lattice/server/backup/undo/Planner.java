@@ -1,17 +1,14 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.client.EtcdClient;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// Compares the past with the present, and adds a step to a plan for each key that is concerned. It
 /// changes nothing in the cluster.

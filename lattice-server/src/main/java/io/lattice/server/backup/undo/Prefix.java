@@ -1,7 +1,6 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.server.client.EtcdClient;
 
 /// The keys that begin with a text. The empty text stands for all keys.

@@ -1,8 +1,7 @@
 package io.lattice.server.backup.undo;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /// Items that are read one by one, because they may not fit into memory together.
 @FunctionalInterface

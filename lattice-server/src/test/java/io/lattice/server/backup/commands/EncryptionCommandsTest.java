@@ -11,11 +11,6 @@ import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.backup.objects.Upload;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -23,6 +18,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class EncryptionCommandsTest {
     private static final TimelineId TIMELINE = new TimelineId("acme", "0123456789abcdef");

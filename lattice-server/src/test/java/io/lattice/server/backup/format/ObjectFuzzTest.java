@@ -3,13 +3,9 @@ package io.lattice.server.backup.format;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.statemachine.backup.SnapshotFile;
-
-import org.junit.jupiter.api.Test;
-
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
 
 /// Any bytes are a whole segment or base, or a bad object. A fuzzer cannot guess checksums, so the
 /// bytes are also tried as the content of a segment, with its hash and its compression added.

@@ -4,7 +4,6 @@ import static io.lattice.statemachine.apply.Requests.command;
 import static io.lattice.statemachine.apply.Requests.compact;
 import static io.lattice.statemachine.apply.Requests.range;
 import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.proto.command.Command;
@@ -14,17 +13,15 @@ import io.lattice.statemachine.apply.ModelRequests;
 import io.lattice.statemachine.apply.ReferenceKeyspace;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.query.QueryExecutor;
-
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Backs up random histories with compactions, sweeps and crashes, and restores every revision.
 class RestoreModelTest {
