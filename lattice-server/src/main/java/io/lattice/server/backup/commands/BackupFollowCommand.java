@@ -2,8 +2,8 @@ package io.lattice.server.backup.commands;
 
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Importer;
+import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.Standby;
-import io.lattice.server.backup.restore.Target;
 import io.lattice.server.backup.restore.TenantRestore;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
@@ -71,7 +71,12 @@ final class BackupFollowCommand implements Callable<Integer> {
             try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
                 var _ =
                         TenantRestore.ofBackup(
-                                archive, name, timelineId, new Target.Latest(), importer, progress);
+                                archive,
+                                name,
+                                timelineId,
+                                new RestoreTarget.Latest(),
+                                importer,
+                                progress);
             }
             Standby standby = new Standby(archive, importer, timelineId != null, out);
             if (once && standby.catchUp()) {

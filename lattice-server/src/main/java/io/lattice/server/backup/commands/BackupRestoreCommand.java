@@ -6,8 +6,8 @@ import io.lattice.server.backup.restore.DataDirectory;
 import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.backup.restore.Restore;
+import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
-import io.lattice.server.backup.restore.Target;
 import io.lattice.server.backup.restore.TenantRestore;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.time.Moments;
@@ -135,7 +135,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         check();
-        Target target = target();
+        RestoreTarget target = target();
         List<String> report;
         try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
             if (into != null) {
@@ -168,7 +168,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
     }
 
-    private Target target() {
+    private RestoreTarget target() {
         if (at != null && revision != null) {
             throw misused("--at and --revision: found both; allowed one of them");
         }
@@ -176,18 +176,19 @@ final class BackupRestoreCommand implements Callable<Integer> {
             if (revision < 1) {
                 throw misused("--revision: found " + revision + "; allowed 1 or more");
             }
-            return new Target.Revision(revision);
+            return new RestoreTarget.Revision(revision);
         }
         try {
             return at == null
-                    ? new Target.Latest()
-                    : new Target.Time(Moments.parse(at, ZonedDateTime.now(ZoneId.systemDefault())));
+                    ? new RestoreTarget.Latest()
+                    : new RestoreTarget.Time(
+                            Moments.parse(at, ZonedDateTime.now(ZoneId.systemDefault())));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "--at: " + e.getMessage(), e);
         }
     }
 
-    private List<String> toDirectory(Path directory, Target target, Progress progress)
+    private List<String> toDirectory(Path directory, RestoreTarget target, Progress progress)
             throws IOException {
         DataDirectory.requireUsable(directory);
         try (Archive archive = source.open(environment)) {
@@ -233,7 +234,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
         return wanted;
     }
 
-    private List<String> toFile(Path file, Target target, Progress progress) throws IOException {
+    private List<String> toFile(Path file, RestoreTarget target, Progress progress)
+            throws IOException {
         if (Files.exists(file) || !Files.isDirectory(file.toAbsolutePath().resolveSibling(""))) {
             throw new IOException(
                     "--output: found %s; allowed a new file in a directory that exists"
@@ -248,7 +250,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
     }
 
-    private Restore plan(Archive archive, String name, Target target, Progress progress)
+    private Restore plan(Archive archive, String name, RestoreTarget target, Progress progress)
             throws IOException {
         Restore restore = archive.plan(name, timelineId, target);
         int timelines = archive.timelines(name, null).size();
@@ -269,7 +271,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                         bump == 0 ? "" : ", raised to " + (restore.revision() + bump));
     }
 
-    private List<String> intoCluster(String name, Target target, Progress progress)
+    private List<String> intoCluster(String name, RestoreTarget target, Progress progress)
             throws IOException, InterruptedException {
         try (EtcdClient cluster = new EtcdClient(connection.address(environment, null))) {
             Importer importer = new Importer(cluster, name);

@@ -73,7 +73,7 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
     /// Chooses what to restore, without reading more than the names of most objects.
     ///
     /// @param timelineId the timeline, or null for the newest that had begun by the target
-    public Restore plan(String tenant, @Nullable String timelineId, Target target)
+    public Restore plan(String tenant, @Nullable String timelineId, RestoreTarget target)
             throws IOException {
         Timeline timeline = choose(tenant, timelineId, target);
         return plan(timeline, new Points(store, timeline).of(target));
@@ -85,7 +85,8 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
         return restore;
     }
 
-    private Timeline choose(String tenant, @Nullable String id, Target target) throws IOException {
+    private Timeline choose(String tenant, @Nullable String id, RestoreTarget target)
+            throws IOException {
         List<Timeline> timelines = timelines(tenant, id);
         if (timelines.isEmpty()) {
             throw new IOException("tenant %s: found no objects at %s".formatted(tenant, location));
@@ -99,13 +100,13 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
 
     /// Returns whether a target lies before a timeline began. If the beginning was pruned, that is
     /// known only for a time at which the earlier timeline was still written.
-    private static boolean precedes(Target target, Timeline timeline, Timeline earlier) {
+    private static boolean precedes(RestoreTarget target, Timeline timeline, Timeline earlier) {
         ObjectName first = timeline.objects().first();
         boolean pruned = first.sequence() > 1;
         return switch (target) {
-            case Target.Latest _ -> false;
-            case Target.Revision(var revision) -> !pruned && revision < first.revision();
-            case Target.Time(var second) ->
+            case RestoreTarget.Latest _ -> false;
+            case RestoreTarget.Revision(var revision) -> !pruned && revision < first.revision();
+            case RestoreTarget.Time(var second) ->
                     second < first.second()
                             && (!pruned || second <= earlier.objects().last().second());
         };

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// An exact place in a timeline: a revision within or at the end of the objects with a sequence.
-/// Restoring a point gives the same state whenever it is done, which a [Target] does not.
+/// Restoring a point gives the same state whenever it is done, which a [RestoreTarget] does not.
 record Point(long sequence, long revision) {
 
     private static final Pattern FORM = Pattern.compile("(\\d{1,18})-(\\d{1,19})");

@@ -18,14 +18,14 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the [Point] that a [Target] means in a timeline, and words the errors if there is none.
+/// Finds the [Point] that a [RestoreTarget] means in a timeline, and words the errors if there is none.
 record Points(ObjectStore store, Timeline timeline) {
 
-    Point of(Target target) throws IOException {
+    Point of(RestoreTarget target) throws IOException {
         return switch (target) {
-            case Target.Latest _ -> Point.endOf(Objects.requireNonNull(timeline.newest()));
-            case Target.Revision(var revision) -> atRevision(revision, Long.MAX_VALUE);
-            case Target.Time(var second) -> atRevision(revisionAt(second), second);
+            case RestoreTarget.Latest _ -> Point.endOf(Objects.requireNonNull(timeline.newest()));
+            case RestoreTarget.Revision(var revision) -> atRevision(revision, Long.MAX_VALUE);
+            case RestoreTarget.Time(var second) -> atRevision(revisionAt(second), second);
         };
     }
 

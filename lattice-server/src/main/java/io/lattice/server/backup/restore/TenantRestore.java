@@ -64,7 +64,7 @@ public final class TenantRestore {
             Archive archive,
             String tenant,
             @Nullable String timelineId,
-            Target target,
+            RestoreTarget target,
             Importer importer,
             Progress progress)
             throws IOException, InterruptedException {
@@ -77,7 +77,7 @@ public final class TenantRestore {
         Restore restore;
         if (begun != null && resumes) {
             Point point = Point.parse(importer.residence().getPosition());
-            if (!(target instanceof Target.Latest)
+            if (!(target instanceof RestoreTarget.Latest)
                     && archive.plan(tenant, begun.id(), target).revision() != point.revision()) {
                 throw new IOException(
                         "--into: found the tenant %s with a copy of revision %d; allowed that revision, or another tenant"

@@ -7,8 +7,8 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.backup.restore.Restore;
+import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
-import io.lattice.server.backup.restore.Target;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
@@ -79,7 +79,8 @@ public final class Undo {
                     "%s, and tenant %s has no backup of its own; to use another, give a --timeline that lattice backup list shows"
                             .formatted(missing, tenant));
         }
-        Target target = revision == 0 ? targetOf(goal) : new Target.Revision(revision);
+        RestoreTarget target =
+                revision == 0 ? targetOf(goal) : new RestoreTarget.Revision(revision);
         return fromBackup(goal, target, given, live, live.getTimeline());
     }
 
@@ -105,11 +106,11 @@ public final class Undo {
         return revision;
     }
 
-    private static Target targetOf(Goal goal) {
+    private static RestoreTarget targetOf(Goal goal) {
         return switch (goal) {
-            case Goal.Reverse(long revision) -> new Target.Revision(revision);
-            case Goal.BackToRevision(long revision) -> new Target.Revision(revision);
-            case Goal.BackToTime(long second) -> new Target.Time(second);
+            case Goal.Reverse(long revision) -> new RestoreTarget.Revision(revision);
+            case Goal.BackToRevision(long revision) -> new RestoreTarget.Revision(revision);
+            case Goal.BackToTime(long second) -> new RestoreTarget.Time(second);
         };
     }
 
@@ -137,13 +138,17 @@ public final class Undo {
     }
 
     private Plan fromBackup(
-            Goal goal, Target target, Backup backup, DescribeHistoryResponse live, String timeline)
+            Goal goal,
+            RestoreTarget target,
+            Backup backup,
+            DescribeHistoryResponse live,
+            String timeline)
             throws IOException, InterruptedException {
         String tenant = live.getTenant();
         try (Archive archive = backup.open()) {
             Restore restore = archive.plan(archive.onlyTenant(tenant), timeline, target);
             long revision = restore.revision();
-            if (target instanceof Target.Time(long second)
+            if (target instanceof RestoreTarget.Time(long second)
                     && timeline.equals(live.getTimeline())
                     && revision < live.getRevision()) {
                 requireReaches(archive.timelines(tenant, timeline).getFirst(), second);

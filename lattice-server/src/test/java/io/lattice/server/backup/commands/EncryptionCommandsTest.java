@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class EncryptionCommandsTest {
     private static final TimelineId TIMELINE = new TimelineId("acme", "0123456789abcdef");
-    private static final TimelineId EARLIER = new TimelineId("acme", "fedcba9876543210");
+    private static final TimelineId EARLIER = new TimelineId("acme", "0001ba9876543210");
 
     @TempDir Path directory;
 

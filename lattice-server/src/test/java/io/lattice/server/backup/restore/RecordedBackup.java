@@ -141,11 +141,11 @@ final class RecordedBackup implements AutoCloseable {
         return Timeline.list(archive.store(), TIMELINE);
     }
 
-    Restore plan(Target target) throws IOException {
+    Restore plan(RestoreTarget target) throws IOException {
         return archive.plan(TIMELINE.tenant(), null, target);
     }
 
-    ScratchCopy restore(Target target) throws IOException {
+    ScratchCopy restore(RestoreTarget target) throws IOException {
         Restore restore = plan(target);
         return archive.copy(restore, restore.revision(), Progress.NONE);
     }

@@ -65,13 +65,13 @@ class RestoreModelTest {
             backup.segment();
 
             for (long revision = 1; revision <= model.revision(); revision++) {
-                try (ScratchCopy copy = backup.restore(new Target.Revision(revision))) {
+                try (ScratchCopy copy = backup.restore(new RestoreTarget.Revision(revision))) {
                     assertEqual(
                             copy,
                             modelAt(accepted, revision, copy.view().compactRevision(KEYSPACE)));
                 }
             }
-            try (ScratchCopy copy = backup.restore(new Target.Latest())) {
+            try (ScratchCopy copy = backup.restore(new RestoreTarget.Latest())) {
                 assertEqual(copy, model);
             }
             assertThat(

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RestoreTest {
 
     private static final long START = 1_700_000_000;
-    private static final Target LATEST = new Target.Latest();
+    private static final RestoreTarget LATEST = new RestoreTarget.Latest();
 
     @TempDir Path root;
 
@@ -60,10 +60,10 @@ class RestoreTest {
     }
 
     private long revisionAt(long seconds) throws IOException {
-        return backup.plan(new Target.Time(START + seconds)).revision();
+        return backup.plan(new RestoreTarget.Time(START + seconds)).revision();
     }
 
-    private String restored(Target target) throws IOException {
+    private String restored(RestoreTarget target) throws IOException {
         try (ScratchCopy copy = backup.restore(target)) {
             return new QueryExecutor(copy.view())
                     .range(KEYSPACE, range("k"))
@@ -130,15 +130,15 @@ class RestoreTest {
         }
 
         assertThat(backup.plan(LATEST).timeline()).isEqualTo(later);
-        assertThat(backup.plan(new Target.Time(START + 50)).timeline())
+        assertThat(backup.plan(new RestoreTarget.Time(START + 50)).timeline())
                 .isEqualTo(RecordedBackup.TIMELINE);
-        assertThat(backup.plan(new Target.Revision(2)).timeline())
+        assertThat(backup.plan(new RestoreTarget.Revision(2)).timeline())
                 .isEqualTo(RecordedBackup.TIMELINE);
 
         backup.archive.store().delete(later.path(first));
         assertThat(revisionAt(5)).isEqualTo(2);
         assertThatThrownBy(() -> revisionAt(500)).hasMessageContaining("the backup begins after");
-        assertThatThrownBy(() -> backup.plan(new Target.Revision(3)))
+        assertThatThrownBy(() -> backup.plan(new RestoreTarget.Revision(3)))
                 .hasMessageContaining("does not contain revision 3");
     }
 
@@ -163,7 +163,7 @@ class RestoreTest {
         assertThatThrownBy(() -> revisionAt(25))
                 .hasMessageContaining("has a gap")
                 .hasMessageContaining("--revision 3,");
-        assertThatThrownBy(() -> restored(new Target.Revision(4)))
+        assertThatThrownBy(() -> restored(new RestoreTarget.Revision(4)))
                 .hasMessageContaining("--revision 3,");
 
         Files.delete(backup.file(after));
@@ -209,14 +209,14 @@ class RestoreTest {
 
         damage.apply(backup.file(bad), backup.file(good));
 
-        for (Target target : List.of(LATEST, new Target.Revision(5))) {
+        for (RestoreTarget target : List.of(LATEST, new RestoreTarget.Revision(5))) {
             assertThatThrownBy(() -> restored(target))
                     .hasMessageContaining(bad.toString())
                     .hasMessageContaining("--revision 3,");
         }
-        assertThatThrownBy(() -> restored(new Target.Time(START + 25)))
+        assertThatThrownBy(() -> restored(new RestoreTarget.Time(START + 25)))
                 .hasMessageContaining("--revision 3,");
-        assertThat(restored(new Target.Revision(3))).isEqualTo("at 10");
+        assertThat(restored(new RestoreTarget.Revision(3))).isEqualTo("at 10");
         assertThat(problems()).singleElement().asString().contains(bad.toString());
     }
 
@@ -286,7 +286,8 @@ class RestoreTest {
         }
         backup.segment();
 
-        assertThat(ttls(new Target.Revision(4))).isEqualTo(Map.of(1L, 600L, 3L, 2L, -4L, 900L));
+        assertThat(ttls(new RestoreTarget.Revision(4)))
+                .isEqualTo(Map.of(1L, 600L, 3L, 2L, -4L, 900L));
         assertThat(ttls(LATEST)).isEqualTo(Map.of(-4L, 900L));
     }
 
@@ -298,7 +299,7 @@ class RestoreTest {
                         .build());
     }
 
-    private Map<Long, Long> ttls(Target target) throws IOException {
+    private Map<Long, Long> ttls(RestoreTarget target) throws IOException {
         try (ScratchCopy copy = backup.restore(target)) {
             LeaseReader leases = new LeaseReader(copy.view(), KEYSPACE);
             return leases.ids().stream()
