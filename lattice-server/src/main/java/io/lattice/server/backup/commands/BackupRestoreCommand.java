@@ -1,6 +1,7 @@
 package io.lattice.server.backup.commands;
 
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
 import io.lattice.server.backup.restore.Importer;
@@ -252,12 +253,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
     private Restore plan(Archive archive, String name, RestoreTarget target, Progress progress)
             throws IOException {
-        Restore restore = archive.plan(name, timelineId, target);
-        int timelines = archive.timelines(name, null).size();
-        if (timelineId == null && timelines > 1) {
+        List<Timeline> timelines = archive.timelines(name, timelineId);
+        Restore restore = archive.planAmong(name, timelines, target);
+        if (timelines.size() > 1) {
             progress.warn(
                     "tenant %s has %d timelines, and %s is restored. lattice backup list shows them, and --timeline chooses another"
-                            .formatted(name, timelines, restore.timeline().id()));
+                            .formatted(name, timelines.size(), restore.timeline().id()));
         }
         return restore;
     }

@@ -75,7 +75,13 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
     /// @param timelineId the timeline, or null for the newest that had begun by the target
     public Restore plan(String tenant, @Nullable String timelineId, RestoreTarget target)
             throws IOException {
-        Timeline timeline = choose(tenant, timelineId, target);
+        return planAmong(tenant, timelines(tenant, timelineId), target);
+    }
+
+    /// Chooses what to restore from a listing that [#timelines] has returned.
+    public Restore planAmong(String tenant, List<Timeline> timelines, RestoreTarget target)
+            throws IOException {
+        Timeline timeline = choose(tenant, timelines, target);
         return plan(timeline, new Points(store, timeline).of(target));
     }
 
@@ -85,9 +91,8 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
         return restore;
     }
 
-    private Timeline choose(String tenant, @Nullable String id, RestoreTarget target)
+    private Timeline choose(String tenant, List<Timeline> timelines, RestoreTarget target)
             throws IOException {
-        List<Timeline> timelines = timelines(tenant, id);
         if (timelines.isEmpty()) {
             throw new IOException("tenant %s: found no objects at %s".formatted(tenant, location));
         }

@@ -15,6 +15,7 @@ import io.lattice.server.time.Moments;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -146,12 +147,13 @@ public final class Undo {
             throws IOException, InterruptedException {
         String tenant = live.getTenant();
         try (Archive archive = backup.open()) {
-            Restore restore = archive.plan(archive.onlyTenant(tenant), timeline, target);
+            List<Timeline> listed = archive.timelines(archive.onlyTenant(tenant), timeline);
+            Restore restore = archive.planAmong(tenant, listed, target);
             long revision = restore.revision();
             if (target instanceof RestoreTarget.Time(long second)
                     && timeline.equals(live.getTimeline())
                     && revision < live.getRevision()) {
-                requireReaches(archive.timelines(tenant, timeline).getFirst(), second);
+                requireReaches(listed.getFirst(), second);
             }
             try (ScratchCopy copy = archive.copy(restore, oldestRead(goal, revision), progress)) {
                 KeyHistory past = new BackupHistory(copy.view(), copy.keyspace());
