@@ -19,7 +19,6 @@ import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.command.Command;
-import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
@@ -156,17 +155,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         serve(
                 request.getTenant(),
                 new Reply<>(observer),
-                tenant -> {
-                    // Any command makes this node catch up with the tenant's group.
-                    Command alarms =
-                            tenant.tenant()
-                                    .route()
-                                    .command()
-                                    .setAlarm(AlarmRequest.getDefaultInstance())
-                                    .build();
-                    return Proposals.propose(tenant.group(), alarms)
-                            .thenApply(_ -> importState(tenant.state()));
-                });
+                tenant ->
+                        Proposals.proposeNoOp(tenant.group(), tenant.tenant().route())
+                                .thenApply(_ -> importState(tenant.state())));
     }
 
     private static ImportState importState(Keyspace state) {

@@ -2,7 +2,6 @@ package io.lattice.gateway.maintenance;
 
 import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.rpc.Proposals;
-import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.ReadView;
@@ -72,8 +71,7 @@ public final class SpaceReclaimer {
     /// Proposes a no-op command to replace the store's latest read view, which retains compacted
     /// data until another command is applied. Completes with whether the command was applied.
     private CompletableFuture<Boolean> freshView(Route route) {
-        return Proposals.propose(
-                        group, route.command().setAlarm(AlarmRequest.getDefaultInstance()).build())
+        return Proposals.proposeNoOp(group, route)
                 .handle((_, failure) -> {
                     if (failure != null) {
                         LOG.info(

@@ -2,6 +2,7 @@ package io.lattice.gateway.rpc;
 
 import io.lattice.gateway.admission.Route;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
@@ -40,6 +41,12 @@ public final class Proposals {
                             }
                         });
         return outcome;
+    }
+
+    /// Proposes a command that changes nothing. Once it is applied, this node has caught up with the
+    /// group, and its store has a new read view.
+    public static CompletableFuture<Outcome> proposeNoOp(GroupHandle group, Route route) {
+        return propose(group, route.command().setAlarm(AlarmRequest.getDefaultInstance()).build());
     }
 
     /// Changes a tenant's backup mark, and completes with the changed mark. If another change comes

@@ -31,7 +31,9 @@ final class BackupKeys {
 
     private static final ConfigKey<Duration> RETENTION =
             ConfigKey.withDefault(
-                    "backup.retention", duration(Duration.ofDays(3_650)), Duration.ofDays(7));
+                    "backup.retention",
+                    duration(Duration.ofDays(3_650)),
+                    BackupConfig.DEFAULT_RETENTION);
 
     private static final ConfigKey<Duration> HOLD_MAX =
             ConfigKey.withDefault(

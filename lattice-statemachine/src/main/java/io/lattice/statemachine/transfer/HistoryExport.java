@@ -109,10 +109,13 @@ public final class HistoryExport {
                             .setUsers(UserRecords.record(view.auth(keyspace)))
                             .build());
         }
+        sink.accept(boundary(view.revision(keyspace), view.compactRevision(keyspace)));
+    }
+
+    /// Returns the record that ends a history at a revision.
+    public static HistoryRecord boundary(long revision, long compactRevision) {
         Boundary.Builder boundary =
-                Boundary.newBuilder()
-                        .setRevision(view.revision(keyspace))
-                        .setCompactRevision(view.compactRevision(keyspace));
-        sink.accept(HistoryRecord.newBuilder().setBoundary(boundary).build());
+                Boundary.newBuilder().setRevision(revision).setCompactRevision(compactRevision);
+        return HistoryRecord.newBuilder().setBoundary(boundary).build();
     }
 }

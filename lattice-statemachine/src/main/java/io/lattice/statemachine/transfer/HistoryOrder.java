@@ -5,13 +5,11 @@ import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.PortableChanges;
+import io.lattice.statemachine.txn.RequestChecks;
 
 /// Checks that records are well-formed and continue a history. They come from outside, and a store
 /// that took them unchecked could not be read.
 public final class HistoryOrder {
-
-    /// etcd's limit on the TTL of a lease.
-    private static final long TTL_SECONDS_MAX = 9_000_000_000L;
 
     private Revision last;
     private long revision;
@@ -64,6 +62,6 @@ public final class HistoryOrder {
     }
 
     private static boolean isLease(long id, long ttlSeconds) {
-        return id != 0 && ttlSeconds > 0 && ttlSeconds <= TTL_SECONDS_MAX;
+        return id != 0 && ttlSeconds > 0 && ttlSeconds <= RequestChecks.LEASE_TTL_SECONDS_MAX;
     }
 }

@@ -1,6 +1,5 @@
 package io.lattice.server.backup.commands;
 
-import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
@@ -54,8 +53,8 @@ final class TenantPromoteCommand implements Callable<Integer> {
         }
         try (EtcdClient cluster = new EtcdClient(connection.address(environment, null))) {
             Importer importer = new Importer(cluster, tenant);
-            boolean arriving =
-                    importer.refresh().getResidence().getState() == Residence.State.ARRIVING;
+            importer.refresh();
+            boolean arriving = importer.isArriving();
             importer.open(bump);
             spec.commandLine()
                     .getOut()

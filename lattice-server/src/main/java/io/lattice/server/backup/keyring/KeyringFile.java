@@ -1,14 +1,12 @@
 package io.lattice.server.backup.keyring;
 
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
@@ -121,15 +119,9 @@ public final class KeyringFile {
         }
     }
 
-    /// Returns an exception that names the cause. Several of Java's name only the file.
+    /// Returns an exception that names the cause.
     private static IOException failure(String verb, Path file, IOException cause) {
-        String reason =
-                switch (cause) {
-                    case AccessDeniedException _ -> "Permission denied";
-                    case NoSuchFileException _ -> "No such file or directory";
-                    case FileSystemException e when e.getReason() != null -> e.getReason();
-                    default -> cause.getMessage() != null ? cause.getMessage() : cause.toString();
-                };
+        String reason = FileFailures.reason(cause);
         return new IOException("cannot %s keyring %s: %s".formatted(verb, file, reason), cause);
     }
 }

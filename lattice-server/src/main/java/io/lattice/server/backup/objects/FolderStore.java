@@ -5,11 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -142,16 +140,13 @@ final class FolderStore implements ObjectStore {
         }
     }
 
-    /// Returns an exception that names the cause. Several of Java's name only the file.
+    /// Returns an exception that names the cause.
     private static IOException failure(String verb, Path file, IOException cause) {
         String reason =
-                switch (cause) {
-                    case AccessDeniedException _ -> "Permission denied";
-                    case NoSuchFileException _ -> "No such file or directory";
-                    case NotDirectoryException _, FileAlreadyExistsException _ -> "Not a directory";
-                    case FileSystemException e when e.getReason() != null -> e.getReason();
-                    default -> cause.getMessage() != null ? cause.getMessage() : cause.toString();
-                };
+                cause instanceof NotDirectoryException
+                                || cause instanceof FileAlreadyExistsException
+                        ? "Not a directory"
+                        : FileFailures.reason(cause);
         return new IOException("cannot %s %s: %s".formatted(verb, file, reason), cause);
     }
 

@@ -4,7 +4,6 @@ import io.lattice.proto.admin.DescribeImportRequest;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
 import io.lattice.proto.command.ImportStep;
-import io.lattice.proto.history.Boundary;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.store.Residence;
@@ -57,13 +56,12 @@ public final class Importer {
     }
 
     /// Fetches the tenant's state, and drops the records that were not sent yet.
-    public ImportState refresh() throws IOException, InterruptedException {
+    public void refresh() throws IOException, InterruptedException {
         clearPart();
         state =
                 cluster.admin(admin ->
                         admin.describeImport(
                                 DescribeImportRequest.newBuilder().setTenant(tenant).build()));
-        return state;
     }
 
     Residence residence() {
@@ -75,7 +73,7 @@ public final class Importer {
         return state.getRevision();
     }
 
-    boolean isArriving() {
+    public boolean isArriving() {
         return residence().getState() == Residence.State.ARRIVING;
     }
 
@@ -129,13 +127,7 @@ public final class Importer {
             if (partRevision > 0
                     && revision > partRevision
                     && partBytes + record.getSerializedSize() > PART_BYTES / 2) {
-                unfinished.accept(
-                        HistoryRecord.newBuilder()
-                                .setBoundary(
-                                        Boundary.newBuilder()
-                                                .setRevision(partRevision)
-                                                .setCompactRevision(Revision.NEVER_COMPACTED))
-                                .build());
+                unfinished.accept(HistoryExport.boundary(partRevision, Revision.NEVER_COMPACTED));
             }
             sink.accept(withLeaseTtl(record));
         };

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.proto.history.Boundary;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
@@ -17,6 +16,7 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.HistoryWriter;
 import io.lattice.statemachine.storage.RocksStore;
+import io.lattice.statemachine.transfer.HistoryExport;
 import io.lattice.statemachine.transfer.HistoryReplay;
 import io.lattice.statemachine.transfer.HistorySink;
 import java.io.IOException;
@@ -246,12 +246,7 @@ public final class Restore {
             }
             case BOUNDARY ->
                     replay.accept(
-                            HistoryRecord.newBuilder()
-                                    .setBoundary(
-                                            Boundary.newBuilder()
-                                                    .setRevision(point.revision())
-                                                    .setCompactRevision(Revision.NEVER_COMPACTED))
-                                    .build());
+                            HistoryExport.boundary(point.revision(), Revision.NEVER_COMPACTED));
             case USERS, LEASE, KIND_NOT_SET -> {}
         }
     }

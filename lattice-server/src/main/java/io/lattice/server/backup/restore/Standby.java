@@ -1,6 +1,5 @@
 package io.lattice.server.backup.restore;
 
-import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
@@ -109,7 +108,7 @@ public final class Standby {
             if (!chosen
                     && other.ordinal() > timeline.ordinal()
                     && !Timeline.list(archive.store(), other).objects().isEmpty()
-                    && importer.refresh().getResidence().getState() == Residence.State.ARRIVING) {
+                    && isStillArriving()) {
                 throw stuck(
                         "a cluster has begun the timeline "
                                 + other
@@ -121,8 +120,7 @@ public final class Standby {
 
     /// Imports the segments that the tenant lacks. Returns false if the tenant has been promoted.
     public boolean catchUp() throws IOException, InterruptedException {
-        var _ = importer.refresh();
-        if (!importer.isArriving()) {
+        if (!isStillArriving()) {
             return false;
         }
         Point at = Point.parse(importer.residence().getPosition());
@@ -188,5 +186,10 @@ public final class Standby {
                 "%s. The standby %s stays at revision %d, where it can be promoted. To follow the backup further, begin again with an unused tenant"
                         .formatted(problem, importer.tenant(), importer.revision()),
                 cause);
+    }
+
+    private boolean isStillArriving() throws IOException, InterruptedException {
+        importer.refresh();
+        return importer.isArriving();
     }
 }

@@ -28,7 +28,7 @@ public final class TenantRestore {
     public static boolean ofSnapshot(
             Path path, Path workDirectory, Importer importer, Progress progress)
             throws IOException, InterruptedException {
-        var _ = importer.refresh();
+        importer.refresh();
         try (SnapshotFile file = SnapshotFile.open(path)) {
             String source = "snapshot " + HexFormat.of().formatHex(file.digest(true));
             importer.requireSource(source);
@@ -68,7 +68,7 @@ public final class TenantRestore {
             Importer importer,
             Progress progress)
             throws IOException, InterruptedException {
-        var _ = importer.refresh();
+        importer.refresh();
         TimelineId begun = timelineOf(importer.residence());
         boolean resumes =
                 begun != null

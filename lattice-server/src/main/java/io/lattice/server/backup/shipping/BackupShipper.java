@@ -27,7 +27,7 @@ public final class BackupShipper implements AutoCloseable {
 
     private final Supplier<List<HostedTenant>> tenants;
     private final Schedule schedule;
-    private final Destination target;
+    private final Destination destination;
     private final BaseThread bases;
     private final Thread thread =
             Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::run);
@@ -42,13 +42,13 @@ public final class BackupShipper implements AutoCloseable {
         Location location = Objects.requireNonNull(config.to(), "backup.to");
         this.tenants = tenants;
         this.schedule = new Schedule(config.interval(), config.retention());
-        this.target =
+        this.destination =
                 new Destination(() ->
                         EncryptedStore.over(
                                 location.open(config.s3(), System.getenv()),
                                 config.keyring(),
                                 false));
-        this.bases = new BaseThread(target);
+        this.bases = new BaseThread(destination);
     }
 
     /// Starts the thread that writes segments.
@@ -57,8 +57,8 @@ public final class BackupShipper implements AutoCloseable {
     }
 
     private void run() {
-        try (GuardedCalls calls = new GuardedCalls(target, "lattice-backup-io")) {
-            while (!target.isClosed()) {
+        try (GuardedCalls calls = new GuardedCalls(destination, "lattice-backup-io")) {
+            while (!destination.isClosed()) {
                 poll(calls);
                 Thread.sleep(POLL_PAUSE);
             }
@@ -91,7 +91,7 @@ public final class BackupShipper implements AutoCloseable {
     /// Abandons the uploads in flight. Their threads release the stores within a moment.
     @Override
     public void close() {
-        target.close();
+        destination.close();
         thread.interrupt();
         bases.close();
     }

@@ -42,8 +42,8 @@ final class BaseThread implements AutoCloseable {
 
     private Future<?> running = CompletableFuture.completedFuture(0);
 
-    BaseThread(Destination target) {
-        this.calls = new GuardedCalls(target, "lattice-backup-base-io");
+    BaseThread(Destination destination) {
+        this.calls = new GuardedCalls(destination, "lattice-backup-base-io");
     }
 
     /// Returns whether a base of the tenant can start at once.

@@ -26,11 +26,11 @@ final class GuardedCalls implements AutoCloseable {
     private static final long POLL_MS = 200;
     private static final int WAITING_MAX = 4;
 
-    private final Destination target;
+    private final Destination destination;
     private final ThreadPoolExecutor companion;
 
-    GuardedCalls(Destination target, String threadName) {
-        this.target = target;
+    GuardedCalls(Destination destination, String threadName) {
+        this.destination = destination;
         this.companion =
                 new ThreadPoolExecutor(
                         1,
@@ -59,7 +59,7 @@ final class GuardedCalls implements AutoCloseable {
 
     private <T> Future<T> submit(Call<T> call) throws IOException {
         try {
-            return companion.submit(() -> call.on(target.store()));
+            return companion.submit(() -> call.on(destination.store()));
         } catch (RejectedExecutionException e) {
             if (companion.isShutdown()) {
                 throw new CancellationException("the node stops");
@@ -175,7 +175,7 @@ final class GuardedCalls implements AutoCloseable {
 
         @Override
         public void close() {
-            // The target owns the real store.
+            // The destination owns the real store.
         }
     }
 }
