@@ -21,16 +21,19 @@ import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.TimeMarks;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
+
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -91,19 +94,24 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             Keyspace state = view.keyspaces().get(tenant.keyspace());
             TimeMark first = marks.from(0);
             long revision = marks.revisionAt(second, state.revision());
+            DescribeHistoryResponse.Builder response =
+                    DescribeHistoryResponse.newBuilder()
+                            .setTenant(tenant.name())
+                            .setRevision(state.revision())
+                            .setCompactRevision(state.compactRevision())
+                            .setTimeline(state.backup().getTimeline())
+                            .setEarliestSecond(first == null ? 0 : first.getSecond() + 1);
+            ClockSetback setback = ClockSetbacks.covering(state.backup().getSetbacksList(), second);
+            if (setback != null) {
+                return response.setSetback(setback).build();
+            }
+            // The leader may not have recorded the setback yet.
             TimeMark next = marks.from(revision + 1);
             boolean known =
                     next == null
                             || !TimeMarks.isFuture(
                                     next.getSecond(), Instant.now().getEpochSecond());
-            return DescribeHistoryResponse.newBuilder()
-                    .setTenant(tenant.name())
-                    .setRevision(state.revision())
-                    .setCompactRevision(state.compactRevision())
-                    .setTimeline(state.backup().getTimeline())
-                    .setRevisionAt(known ? revision : 0)
-                    .setEarliestSecond(first == null ? 0 : first.getSecond() + 1)
-                    .build();
+            return response.setRevisionAt(known ? revision : 0).build();
         }
     }
 
@@ -139,10 +147,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                         throw NO_TARGET.asRuntimeException();
                     }
                     return tenant.changeMark(mark -> {
-                        if (request.getBase()) {
+                        if (request.getBase() || request.getAcceptChange()) {
                             // The next segment may be in flight, with a state from before this
                             // call.
                             mark.setRequestedBase(mark.getSequence() + 2);
+                        }
+                        if (request.getAcceptChange()) {
+                            mark.setAcceptedBase(mark.getRequestedBase());
                         }
                         return mark.setRequests(mark.getRequests() + 1);
                     });

@@ -12,9 +12,12 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.TimeMarks;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// A tenant together with this node's member of the Raft group that holds it.
 public record HostedTenant(Tenant tenant, GroupHandle group) {
@@ -84,7 +87,12 @@ public record HostedTenant(Tenant tenant, GroupHandle group) {
         try (TimeMarks marks = new TimeMarks(view.stored(), state.id())) {
             TimeMark covering = marks.of(saved + 1);
             TimeMark known = covering != null ? covering : marks.from(saved + 1);
-            return known == null ? 0 : known.getSecond();
+            if (known == null) {
+                return 0;
+            }
+            // A mark from a clock that had jumped ahead would hide any lag.
+            boolean future = TimeMarks.isFuture(known.getSecond(), Instant.now().getEpochSecond());
+            return future ? mark.getWrittenSecond() : known.getSecond();
         }
     }
 }

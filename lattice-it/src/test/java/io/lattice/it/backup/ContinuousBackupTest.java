@@ -2,31 +2,38 @@ package io.lattice.it.backup;
 
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
+import io.lattice.it.cluster.WallClock;
 import io.lattice.it.manifest.ControlPlane;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.store.BackupMark;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Real nodes back up to a folder, lose everything, and are restored.
 class ContinuousBackupTest {
@@ -216,7 +223,7 @@ class ContinuousBackupTest {
                 "--revision",
                 revision,
                 "--output",
-                CLUSTERS.directory(revision + ".db"));
+                CLUSTERS.directory(folder.getFileName() + "-" + revision + ".db"));
     }
 
     @Test
@@ -235,7 +242,7 @@ class ContinuousBackupTest {
                 () -> node.put("default", "k", "v") > 0 && !Files.exists(segment));
         node.awaitSaved("default");
         Files.move(folder, CLUSTERS.directory("moved-away"));
-        node.run("backup", "now", "--tenant", "default").orThrow();
+        node.run("backup", "now", "--tenant", "default", "--accept-change").orThrow();
 
         assertThat(output(folder, node.hash("default").getFirst()).exit()).isZero();
     }
@@ -292,5 +299,81 @@ class ContinuousBackupTest {
         Await.until("acme is served", LIMIT, () -> node.hash("acme").getFirst() > 0);
         assertThat(node.get("acme", "k")).isEqualTo("of acme");
         assertThat(node.get("default", "k")).isEqualTo("of default");
+    }
+
+    @Test
+    @Tag("faults")
+    void anUnmountedShareFailsTheBackupAndCostsNoGap() throws IOException {
+        Path folder = CLUSTERS.directory("share");
+        Path unmounted = CLUSTERS.directory("unmounted-share");
+        BackedUpNode node = start("shared", folder, "", 1);
+        node.put("default", "k", "saved");
+        node.awaitSaved("default");
+
+        Files.move(folder, unmounted);
+        Files.createDirectory(folder);
+        node.put("default", "k", "held");
+        node.compact("default", node.put("default", "k", "newest"));
+        node.await(
+                "default",
+                "the backup fails",
+                found -> found.getState() == TenantBackup.State.FAILING);
+        node.cluster().killAll();
+        node.cluster().startAll();
+
+        assertThat(node.run("backup", "now", "--base", "--tenant=default").err())
+                .contains("may not be mounted", "--accept-change");
+        assertThat(folder).isEmptyDirectory();
+
+        Files.move(unmounted, folder, StandardCopyOption.ATOMIC_MOVE);
+        assertThat(node.awaitSaved("default").getMark().getGaps()).isZero();
+        assertThat(output(folder, 3).exit()).isZero();
+    }
+
+    @Test
+    @Tag("faults")
+    void timesThatAJumpOfTheClockHasHiddenAreRefusedAfterwards() {
+        Path folder = CLUSTERS.directory("jumped-backup");
+        WallClock clock = WallClock.create(CLUSTERS.directory("clock"));
+        LatticeKind kind = new LatticeKind(BackedUpNode.sections(folder, ""), null, clock, false);
+        BackedUpNode node = new BackedUpNode(CLUSTERS.plain("jumped", kind, 1));
+        NodeSpec spec = node.cluster().node(0);
+        // The node lives in the past, so that the commands' real clock has caught up with its jump.
+        clock.jump(spec, Duration.ofHours(-3));
+        node.put("default", "k", "before");
+        node.awaitSaved("default");
+        clock.jump(spec, Duration.ofHours(-1));
+        node.put("default", "k", "during the jump");
+        clock.jump(spec, Duration.ofHours(-2));
+        node.put("default", "k", "after the correction");
+        String hidden = Instant.now().minus(Duration.ofHours(2)).plusSeconds(1).toString();
+        node.await(
+                "default",
+                "the setback is saved",
+                found ->
+                        found.getMark().getSetbacksCount() == 1
+                                && found.getMark().getServedRequests()
+                                        == found.getMark().getRequests());
+        clock.jump(spec, Duration.ZERO);
+        node.put("default", "k", "now");
+        node.awaitSaved("default");
+
+        assertThat(node.run("undo", "--to", hidden, "--dry-run").err())
+                .contains("clock had jumped");
+        Path file = CLUSTERS.directory("jumped.db");
+        assertThat(
+                        lattice(
+                                        "backup",
+                                        "restore",
+                                        "--from",
+                                        folder,
+                                        "--at",
+                                        hidden,
+                                        "--output",
+                                        file)
+                                .err())
+                .contains("clock had jumped");
+        assertThat(node.run("undo", "--to", "30m ago", "--dry-run").orThrow().out())
+                .contains("return to revision 4 ", "again with --to-revision 4");
     }
 }

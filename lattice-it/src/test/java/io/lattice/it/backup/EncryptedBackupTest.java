@@ -9,6 +9,15 @@ import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +25,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,13 +34,6 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// One node's backup begins plain, becomes encrypted, and then changes its key. Each test continues
 /// from the one before.
@@ -159,6 +162,46 @@ class EncryptedBackupTest {
         assertThat(restored("--keyring", keyring))
                 .contains("plain-value", "first-value", "last-value");
         assertThat(secrets).hasSize(2).noneMatch(cluster.process(0).logText()::contains);
+    }
+
+    @Test
+    @Order(7)
+    void aLeaderWithAnOutdatedKeyringWritesNothing() throws IOException {
+        Path outdated = Files.copy(keyring, CLUSTERS.directory("outdated"));
+        String thirdKey = addKey(keyring);
+        lattice("encryption", "use", thirdKey, "--keyring", keyring).orThrow();
+        awaitLog("active key " + thirdKey);
+        backUpWithABase();
+        List<Path> before = objects("");
+
+        Files.move(outdated, keyring, StandardCopyOption.ATOMIC_MOVE);
+        cluster.killAll();
+        cluster.startAll();
+        put("outdated");
+
+        assertThat(lattice("backup", "now", "--endpoints", cluster.endpoints()).err())
+                .contains("encrypted with key " + thirdKey, "active key " + secondKey);
+        assertThat(objects("")).isSubsetOf(before);
+    }
+
+    @Test
+    @Order(8)
+    void aLeaderWithoutAKeyringWritesNothingUntilThatIsAccepted() throws IOException {
+        cluster.terminate(0);
+        List<Path> before = objects("");
+        Path config = cluster.node(0).config();
+        Files.writeString(config, Files.readString(config).replaceAll("keyring_path.*", ""));
+        cluster.startAll();
+        put("exposed");
+
+        assertThat(lattice("backup", "now", "--base", "--endpoints", cluster.endpoints()).err())
+                .contains("the leader has no keyring");
+        assertThat(objects("")).isSubsetOf(before);
+
+        lattice("backup", "now", "--accept-change", "--endpoints", cluster.endpoints()).orThrow();
+        put("open");
+        lattice("backup", "now", "--endpoints", cluster.endpoints()).orThrow();
+        assertThat(restored()).contains("exposed-value", "open-value");
     }
 
     private static Command.Result lattice(Object... arguments) {

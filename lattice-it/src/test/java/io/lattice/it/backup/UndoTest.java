@@ -1,9 +1,11 @@
 package io.lattice.it.backup;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.protobuf.ByteString;
+
 import io.grpc.Status;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
@@ -27,6 +29,11 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.mvccpb.Event;
 import io.lattice.proto.mvccpb.KeyValue;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,9 +45,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// `lattice undo` on a real node that backs up to a folder. Each test has a prefix of its own. In
 /// keys and values, each character stands for one byte.
@@ -309,7 +313,8 @@ class UndoTest {
         }
         var _ = client.kv(10).put(putOf("own/large", "x".repeat(4_050)).build());
         var _ = client.kv(10).put(putOf("own/shared", "x").setLease(0x50).build());
-        var _ = client.kv(10).deleteRange(deleteOf("own/").getRequestDeleteRange());
+        var _ = client.kv(10).put(putOf("own.readable", "x").build());
+        var _ = client.kv(10).deleteRange(deleteOf("own").getRequestDeleteRange());
         String revision = "--revision=" + client.revision();
         for (String call :
                 List.of(
@@ -317,6 +322,7 @@ class UndoTest {
                         "user grant-role root root",
                         "user add ada:secret",
                         "role add own",
+                        "role grant-permission own --prefix read own",
                         "role grant-permission own --prefix readwrite own/",
                         "user grant-role ada own",
                         "auth enable")) {
@@ -325,13 +331,17 @@ class UndoTest {
 
         String url = small.clientUrl(0);
         Command.Result all = undoAt(url, "--user=ada:secret", revision, "--yes");
-        Command.Result own = undoAt(url, "--user=ada:secret", revision, "--prefix=own/", "--yes");
+        Command.Result own = undoAt(url, "--user=ada:secret", revision, "--prefix=own", "--yes");
 
         assertThat(all.exit()).isEqualTo(1);
         assertThat(all.err()).contains("permission denied", "--prefix");
         assertThat(own.exit()).as(own.err()).isEqualTo(SOME_LEFT_ALONE);
         assertThat(own.out())
-                .contains("too large  own/large\n", "denied     own/shared\n", "keys written: 30,");
+                .contains(
+                        "too large  own/large\n",
+                        "denied     own/shared\n",
+                        "denied     own.readable\n",
+                        "keys written: 30,");
     }
 
     private static void assertFails(int exit, String message, String... options) {

@@ -24,6 +24,7 @@ import io.lattice.gateway.maintenance.AutoCompactor;
 import io.lattice.gateway.maintenance.ClusterService;
 import io.lattice.gateway.maintenance.HoldKeeper;
 import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.gateway.maintenance.SetbackRecorder;
 import io.lattice.gateway.maintenance.SpaceGate;
 import io.lattice.gateway.maintenance.SpaceKeeper;
 import io.lattice.gateway.maintenance.SpaceReclaimer;
@@ -43,6 +44,11 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -50,9 +56,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// One Raft group running on this node. It bundles the local Raft member, the group's background
 /// tasks (such as lease expiry, automatic compaction and corruption checks), and the etcd gRPC
@@ -171,6 +174,8 @@ final class HostedGroup {
                         () -> node.tenants().get().of(name),
                         spaceKeeper,
                         config.backup().holdMax());
+        SetbackRecorder setbackRecorder =
+                new SetbackRecorder(raft, () -> node.tenants().get().of(name));
         this.corruptionCheck =
                 new CorruptionCheck(
                         name,
@@ -237,6 +242,11 @@ final class HostedGroup {
                                 "the check of the backups' holds",
                                 HoldKeeper.POLL_PAUSE,
                                 holdKeeper::poll),
+                        new PeriodicTask(
+                                node.scheduler(),
+                                SetbackRecorder.POLL_PAUSE,
+                                setbackRecorder::poll,
+                                HostedGroup::logFailedPoll),
                         new PeriodicTask(
                                 node.scheduler(),
                                 CorruptMember.POLL_PAUSE,
@@ -313,7 +323,7 @@ final class HostedGroup {
     }
 
     private static void logFailedPoll(Throwable failure) {
-        LOG.error("a periodic check of the open streams failed", failure);
+        LOG.error("a periodic check failed", failure);
     }
 
     private static WatchContext.Limits watchLimits(NodeContext node, int keyspace) {

@@ -1,9 +1,20 @@
 package io.lattice.server.backup.commands;
 
 import io.lattice.proto.admin.BackupStatusResponse;
+import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.time.Durations;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,13 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// Implements `lattice backup now`.
 @Command(
@@ -45,6 +49,12 @@ final class BackupNowCommand implements Callable<Integer> {
             description = "Write a base too, which is a snapshot of the whole tenant.")
     private boolean base;
 
+    @Option(
+            names = "--accept-change",
+            description =
+                    "Continue with a new base, although the backup's folder is gone or the keyring was removed, replaced or set back.")
+    private boolean acceptChange;
+
     @Mixin private ClusterConnection connection = new ClusterConnection();
 
     BackupNowCommand(Map<String, String> environment) {
@@ -56,7 +66,12 @@ final class BackupNowCommand implements Callable<Integer> {
         try (ClusterBackups cluster = new ClusterBackups(connection.address(environment, null))) {
             Map<String, BackupMark> waiting = new TreeMap<>();
             for (String name : tenants(cluster.status())) {
-                waiting.put(name, cluster.request(name, base));
+                RequestBackupRequest.Builder request =
+                        RequestBackupRequest.newBuilder()
+                                .setTenant(name)
+                                .setBase(base)
+                                .setAcceptChange(acceptChange);
+                waiting.put(name, cluster.request(request.build()));
             }
             long began = System.nanoTime();
             while (!waiting.isEmpty()) {
@@ -109,7 +124,8 @@ final class BackupNowCommand implements Callable<Integer> {
         }
         if (mark.getServedRequests() >= requested.getRequests()
                 && found.getRestorable()
-                && (!base || mark.getBase().getSequence() >= mark.getRequestedBase())) {
+                && (!(base || acceptChange)
+                        || mark.getBase().getSequence() >= mark.getRequestedBase())) {
             spec.commandLine()
                     .getOut()
                     .printf(

@@ -7,6 +7,7 @@ import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.client.ClusterAddress;
 import io.lattice.server.client.EtcdClient;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,10 +54,8 @@ final class ClusterBackups implements AutoCloseable {
     }
 
     /// Requests a backup of a tenant, and returns the mark that counts the request.
-    BackupMark request(String tenant, boolean base) throws IOException, InterruptedException {
-        RequestBackupRequest request =
-                RequestBackupRequest.newBuilder().setTenant(tenant).setBase(base).build();
-        return hosts.getOrDefault(tenant, clients.getFirst())
+    BackupMark request(RequestBackupRequest request) throws IOException, InterruptedException {
+        return hosts.getOrDefault(request.getTenant(), clients.getFirst())
                 .admin(admin -> admin.requestBackup(request));
     }
 

@@ -3,8 +3,10 @@ package io.lattice.server.backup.format;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.SegmentHeader;
+import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
@@ -12,6 +14,9 @@ import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.transfer.HistoryOrder;
 import io.lattice.statemachine.transfer.HistorySink;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,7 +24,7 @@ import java.security.DigestInputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
 
 /// Writes and reads segments. A segment is gzipped. It holds a [SegmentHeader] and
 /// [HistoryRecord]s, each after its length, and then the SHA-256 of all of that. The last record is
@@ -52,6 +57,7 @@ public final class Segments {
             ObjectName.Segment name,
             String group,
             Link predecessor,
+            List<ClockSetback> setbacks,
             Source source)
             throws IOException {
         SegmentHeader header =
@@ -61,6 +67,7 @@ public final class Segments {
                         .setGroup(group)
                         .setPredecessor(predecessor.name())
                         .setPredecessorHash(predecessor.hash())
+                        .addAllSetbacks(setbacks)
                         .build();
         byte[] hash = new byte[HASH_BYTES];
         try (Upload upload = store.create(header.getPath())) {

@@ -1,16 +1,17 @@
 package io.lattice.server.backup.keyring;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Keeps a keyring up to date. If its source fails, or lacks the key that is active, the problem is
-/// logged once and the previous keyring stays.
+/// Keeps a keyring up to date. If its source fails, the problem is logged once and the previous
+/// keyring stays. Any valid keyring is adopted, as it would be after a restart.
 ///
 /// A dedicated thread polls the source, also while nothing is encrypted. Otherwise, a follower could
 /// miss a whole rotation, and encrypt with a retired key once it leads. Any thread may call
@@ -71,14 +72,8 @@ final class KeyringReloader implements AutoCloseable {
         }
     }
 
-    private void accept(Keyring next) throws KeyringException {
+    private void accept(Keyring next) {
         Keyring previous = current;
-        if (next.key(previous.activeId()) == null) {
-            throw new KeyringException(
-                    source,
-                    "no key " + previous.activeId(),
-                    "a keyring with the key in use (if that key was retired, restart this process)");
-        }
         current = next;
         if (!reported.isEmpty()
                 || !next.ids().equals(previous.ids())

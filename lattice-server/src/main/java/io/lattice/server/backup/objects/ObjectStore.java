@@ -44,4 +44,16 @@ public interface ObjectStore extends Closeable {
     default String keyId() throws IOException {
         return "";
     }
+
+    /// Returns whether the next object is encrypted with a given key, or with one that was added to
+    /// the keyring after it.
+    default boolean hasKeyAsNewAs(String keyId) throws IOException {
+        return false;
+    }
+
+    /// Returns whether a folder that once had objects is gone, although deleting its objects would
+    /// have left it. A bucket has no such folders.
+    default boolean hasVanished(String folder) throws IOException {
+        return false;
+    }
 }

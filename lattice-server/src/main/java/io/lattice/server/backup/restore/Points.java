@@ -1,13 +1,20 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.proto.history.TimeMark;
+import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.TimeMarks;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
@@ -16,10 +23,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Finds the [Point] that a [RestoreTarget] means in a timeline, and words the errors if there is none.
 record Points(ObjectStore store, Timeline timeline) {
+    private static final Logger LOG = LoggerFactory.getLogger(Points.class);
+
+    /// How many unreadable segments are tried. With a wrong keyring, all of them are unreadable.
+    private static final int HEADERS_MAX = 16;
 
     Point of(RestoreTarget target) throws IOException {
         return switch (target) {
@@ -51,7 +61,27 @@ record Points(ObjectStore store, Timeline timeline) {
         return new Point(found.get().sequence(), revision);
     }
 
+    /// Returns the setbacks that the newest readable segment names. A restore of an earlier point must
+    /// not depend on the newest segments being intact.
+    private List<ClockSetback> setbacks() throws IOException {
+        for (ObjectName.Segment segment :
+                timeline.segments().reversed().stream().limit(HEADERS_MAX).toList()) {
+            try {
+                return Segments.header(store, timeline.id(), segment).getSetbacksList();
+            } catch (BadObjectException e) {
+                LOG.debug("the header of an earlier segment is read instead", e);
+            }
+        }
+        return List.of();
+    }
+
     private long revisionAt(long second) throws IOException {
+        ClockSetback setback = ClockSetbacks.covering(setbacks(), second);
+        if (setback != null) {
+            throw new IOException(
+                    "tenant %s: %s; use another time, or --revision"
+                            .formatted(timeline.id().tenant(), ClockSetbacks.describe(setback)));
+        }
         Set<ObjectName> reached = new HashSet<>();
         long revision = 0;
         for (ObjectName name : timeline.objects()) {

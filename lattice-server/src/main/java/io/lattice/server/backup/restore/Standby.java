@@ -10,6 +10,9 @@ import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -19,7 +22,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// Keeps a tenant that holds a copy of a backup up to date with that backup's new segments. Its
 /// position is in the tenant's replicated state, so any process can take over.
@@ -183,7 +185,7 @@ public final class Standby {
 
     private StuckException stuck(String problem, @Nullable Exception cause) {
         return new StuckException(
-                "%s. The standby %s stays at revision %d, where it can be promoted. To follow the backup further, begin again with an unused tenant"
+                "%s. The standby %s stays at revision %d, where it can be promoted. If that cannot be corrected, follow the backup into an unused tenant"
                         .formatted(problem, importer.tenant(), importer.revision()),
                 cause);
     }

@@ -6,6 +6,10 @@ import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.statemachine.keyspace.FeatureLevel;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,8 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Runs the continuous backup on a node. It polls the hosted tenants, and gives each of those that
 /// this node leads to its [TenantShipper]. An instance is started once and closed once.
@@ -27,6 +29,7 @@ public final class BackupShipper implements AutoCloseable {
 
     private final Supplier<List<HostedTenant>> tenants;
     private final Schedule schedule;
+    private final Continuity continuity;
     private final Destination destination;
     private final BaseThread bases;
     private final Thread thread =
@@ -42,6 +45,7 @@ public final class BackupShipper implements AutoCloseable {
         Location location = Objects.requireNonNull(config.to(), "backup.to");
         this.tenants = tenants;
         this.schedule = new Schedule(config.interval(), config.retention());
+        this.continuity = new Continuity(location.toString());
         this.destination =
                 new Destination(() ->
                         EncryptedStore.over(
@@ -81,7 +85,8 @@ public final class BackupShipper implements AutoCloseable {
                                 (_, known) ->
                                         known != null && known.term() == term
                                                 ? known
-                                                : new TenantShipper(term, schedule, calls, bases))
+                                                : new TenantShipper(
+                                                        term, schedule, continuity, calls, bases))
                         .poll(tenant);
             }
         }

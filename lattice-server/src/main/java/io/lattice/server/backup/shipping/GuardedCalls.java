@@ -3,6 +3,7 @@ package io.lattice.server.backup.shipping;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
 import io.lattice.server.time.Durations;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -171,6 +172,16 @@ final class GuardedCalls implements AutoCloseable {
         @Override
         public String keyId() throws IOException {
             return call(ObjectStore::keyId);
+        }
+
+        @Override
+        public boolean hasKeyAsNewAs(String keyId) throws IOException {
+            return call(store -> store.hasKeyAsNewAs(keyId));
+        }
+
+        @Override
+        public boolean hasVanished(String folder) throws IOException {
+            return call(store -> store.hasVanished(folder));
         }
 
         @Override

@@ -12,14 +12,16 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.transfer.HistoryExport;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Writes one tenant's segments during one term of this node's leadership. The replicated
 /// [BackupMark] holds all progress, so any later leader can continue.
@@ -34,6 +36,7 @@ final class TenantShipper {
 
     private final long term;
     private final Schedule schedule;
+    private final Continuity continuity;
     private final GuardedCalls calls;
     private final BaseThread bases;
 
@@ -45,9 +48,15 @@ final class TenantShipper {
     /// Whether the stored objects were compared with the mark since the last failure.
     private boolean checked;
 
-    TenantShipper(long term, Schedule schedule, GuardedCalls calls, BaseThread bases) {
+    TenantShipper(
+            long term,
+            Schedule schedule,
+            Continuity continuity,
+            GuardedCalls calls,
+            BaseThread bases) {
         this.term = term;
         this.schedule = schedule;
+        this.continuity = continuity;
         this.calls = calls;
         this.bases = bases;
     }
@@ -97,6 +106,10 @@ final class TenantShipper {
                             tenant, mark -> mark.setServedRequests(requests).clearSegmentFailure());
             return;
         }
+        boolean upkeepDue = System.nanoTime() - upkeepNanos >= 0;
+        if (!checked || requested || upkeepDue) {
+            continuity.require(calls.store(() -> {}), tenant);
+        }
         if (!checked || requested) {
             Upkeep.check(calls.store(() -> {}), tenant);
             checked = true;
@@ -108,8 +121,7 @@ final class TenantShipper {
             shipIfDue(tenant, requested);
         } finally {
             // Pruning must go on while segments fail, because the location may be full.
-            if (System.nanoTime() - upkeepNanos >= 0
-                    && bases.startUpkeep(tenant, schedule.retention())) {
+            if (upkeepDue && bases.startUpkeep(tenant, schedule.retention())) {
                 upkeepNanos = System.nanoTime() + schedule.upkeepNanos();
             }
         }
@@ -127,6 +139,7 @@ final class TenantShipper {
                 || !mark.getSegmentFailure().isEmpty()
                 || (Schedule.hasChanged(state) && now - segmentNanos >= 0)) {
             segmentNanos = now + schedule.interval().toNanos();
+            continuity.require(calls.store(() -> {}), tenant);
             ship(tenant, base || (baseFree && hasKeyChanged(mark)));
         }
     }
@@ -230,6 +243,7 @@ final class TenantShipper {
                 name,
                 view.tenant().tenant().group(),
                 new Link(state.backup().getName(), state.backup().getHash()),
+                state.backup().getSetbacksList(),
                 sink -> {
                     HistoryExport export =
                             new HistoryExport(
@@ -244,7 +258,7 @@ final class TenantShipper {
                 });
     }
 
-    private static BackupMark.Builder moved(
+    private BackupMark.Builder moved(
             BackupMark.Builder mark,
             Keyspace state,
             ObjectName.Segment name,
@@ -254,6 +268,8 @@ final class TenantShipper {
                 .setName(written.link().name())
                 .setHash(written.link().hash())
                 .setSecond(name.second())
+                .setLocation(continuity.location())
+                .setWrittenSecond(Instant.now().getEpochSecond())
                 .setCompactRevision(state.compactRevision())
                 .setAuthRevision(state.auth().revision())
                 .setAuthEnabled(state.auth().enabled())

@@ -3,6 +3,7 @@ package io.lattice.server.backup.undo;
 import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -19,14 +20,20 @@ public final class Plan implements AutoCloseable {
 
     private final EtcdClient cluster;
     private final String title;
+
+    /// The option that means the same goal at any later time, which a relative time does not.
+    private final String option;
+
     private final StepFile steps;
 
     /// What became of the writes.
     private final StepFile result;
 
-    Plan(EtcdClient cluster, String title, StepFile steps, Path workDirectory) throws IOException {
+    Plan(EtcdClient cluster, String title, String option, StepFile steps, Path workDirectory)
+            throws IOException {
         this.cluster = cluster;
         this.title = title;
+        this.option = option;
         this.steps = steps;
         this.result = new StepFile(workDirectory);
     }
@@ -73,6 +80,9 @@ public final class Plan implements AutoCloseable {
         if (examples.isEmpty()) {
             out.println("  no key is concerned");
         }
+        if (writes() > 0) {
+            out.println("lattice: if this undo is interrupted, run it again with " + option);
+        }
         if (deletesObjects) {
             out.println(
                     "lattice: warning: this deletes objects of Kubernetes without running their"
@@ -88,8 +98,8 @@ public final class Plan implements AutoCloseable {
                     .sendAll(steps.read(Verdict::isWrite));
         } catch (EtcdException e) {
             throw new IOException(
-                    "stopped after %d of %d keys; remove the cause and run the undo again: %s"
-                            .formatted(result.count(_ -> true), writes(), e.getMessage()),
+                    "stopped after %d of %d keys; remove the cause and run the undo again with %s: %s"
+                            .formatted(result.count(_ -> true), writes(), option, e.getMessage()),
                     e);
         }
     }

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.etcdserverpb.Compare;
 import io.lattice.proto.etcdserverpb.Compare.CompareResult;
 import io.lattice.proto.etcdserverpb.Compare.CompareTarget;
@@ -13,6 +14,7 @@ import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.statemachine.txn.Refusal;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,9 +118,9 @@ final class PlanWriter implements Batches.Sender<KeyStep> {
         if (refusal.is(Refusal.LEASE_NOT_FOUND)) {
             leases.noteGone(write.lease());
             settle(write, Verdict.LEASE_GONE);
-        } else if (refusal.is(Refusal.PERMISSION_DENIED) && write.lease() != 0) {
-            // Attaching a key to a lease takes the permission to write all keys of that lease.
-            settle(write, Verdict.FOREIGN_LEASE);
+        } else if (refusal.is(Refusal.PERMISSION_DENIED)) {
+            // Attaching a key to a lease also takes the permission to write all keys of that lease.
+            settle(write, Verdict.DENIED);
         } else if (refusal.isTooLarge()) {
             settle(write, Verdict.TOO_LARGE);
         } else {

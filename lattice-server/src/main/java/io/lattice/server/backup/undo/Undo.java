@@ -13,11 +13,14 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// Makes the plan of an undo. Old values come from the cluster's history. If that is compacted,
 /// before or during the planning, they come from the backup.
@@ -58,6 +61,13 @@ public final class Undo {
             // The cluster's revisions and times say nothing about another timeline.
             Backup given = require(backup, "--timeline: only the backup has timeline " + timeline);
             return fromBackup(goal, targetOf(goal), given, live, timeline);
+        }
+        if (goal instanceof Goal.BackToTime && live.hasSetback()) {
+            throw new IOException(
+                    "--to: found %s, but %s; allowed another time, or --to-revision"
+                            .formatted(
+                                    Moments.format(second),
+                                    ClockSetbacks.describe(live.getSetback())));
         }
         long revision = revisionOf(goal, live);
         if (revision != 0) {
@@ -188,7 +198,9 @@ public final class Undo {
             String title =
                     "plan to %s for %s of tenant %s, from %s"
                             .formatted(describe(goal, revision), prefix.describe(), tenant, source);
-            return new Plan(cluster, title, steps, workDirectory);
+            String option =
+                    (goal instanceof Goal.Reverse ? "--revision " : "--to-revision ") + revision;
+            return new Plan(cluster, title, option, steps, workDirectory);
         } catch (IOException | InterruptedException | RuntimeException e) {
             steps.close();
             throw e;

@@ -9,7 +9,9 @@ enum Verdict {
     HEARTBEAT("heartbeat", "left alone, because Kubernetes keeps renewing them"),
     CONFLICT("conflict", "left alone, because others have changed them since"),
     LEASE_GONE("no lease", "left alone, because their lease is gone"),
-    FOREIGN_LEASE("denied", "left alone, because this user may not write them with their lease"),
+    DENIED(
+            "denied",
+            "left alone, because this user may not write them or another key of their lease"),
     TOO_LARGE("too large", "left alone, because they need a higher limits.request_bytes");
 
     private final String label;

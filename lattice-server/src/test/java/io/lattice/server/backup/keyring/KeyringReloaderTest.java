@@ -6,15 +6,17 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 
 class KeyringReloaderTest {
     private final Logger logger = (Logger) LoggerFactory.getLogger(KeyringReloader.class);
@@ -59,19 +61,15 @@ class KeyringReloaderTest {
     }
 
     @Test
-    void dropsAnIdleKeyButNotTheOneInUse() throws IOException {
+    void adoptsAKeyringWhoseWholeRotationItHasMissed() throws IOException {
         try (KeyringReloader reloader = new KeyringReloader(new KeyringSource.File(file))) {
-            KeyringFile.edit(file, old -> old.without(Samples.OLD_ID));
-            reloader.poll();
-            Files.delete(file);
-            KeyringFile.addKey(file);
+            KeyringFile.edit(file, Keyring::withRandomKey);
+            KeyringFile.edit(file, old -> old.withActive(old.ids().getLast()));
+            KeyringFile.edit(file, old -> old.without(Samples.ACTIVE_ID));
             reloader.poll();
 
-            assertThat(reloader.current().ids()).containsExactly(Samples.ACTIVE_ID);
-            assertThat(errors())
-                    .singleElement()
-                    .asString()
-                    .contains("found no key " + Samples.ACTIVE_ID);
+            assertThat(reloader.current().ids()).doesNotContain(Samples.ACTIVE_ID);
+            assertThat(errors()).isEmpty();
         }
     }
 

@@ -1,11 +1,14 @@
 package io.lattice.server.backup.restore;
 
 import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+
 import io.lattice.proto.command.Command;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
@@ -20,8 +23,11 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.transfer.HistoryExport;
 import io.lattice.statemachine.txn.Outcome;
+
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -32,6 +38,7 @@ final class RecordedBackup implements AutoCloseable {
 
     final StoreDriver driver;
     final Archive archive;
+    final List<ClockSetback> setbacks = new ArrayList<>();
     private final Path folder;
     private Link link = new Link("", ByteString.EMPTY);
     private long sequence;
@@ -87,6 +94,7 @@ final class RecordedBackup implements AutoCloseable {
                             name,
                             "g1",
                             link,
+                            setbacks,
                             sink -> {
                                 HistoryExport export = new HistoryExport(view, KEYSPACE, sink);
                                 export.changes(name.first());

@@ -4,6 +4,7 @@ import static io.lattice.statemachine.apply.Requests.command;
 import static io.lattice.statemachine.apply.Requests.put;
 import static io.lattice.statemachine.apply.Requests.range;
 import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,9 +16,18 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Upload;
 import io.lattice.statemachine.lease.LeaseReader;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.FileTrees;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,12 +36,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /// What a restore does with times, leases, gaps, and missing or damaged objects.
 class RestoreTest {
@@ -111,6 +115,31 @@ class RestoreTest {
         assertThat(revisionAt(5)).isEqualTo(2);
         assertThatThrownBy(() -> revisionAt(30))
                 .hasMessageContaining("times from revision 4 on are not known");
+    }
+
+    @Test
+    void timesWithinAClockSetbackAreRefusedAfterTheClockHasCaughtUp() throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(5_000);
+        backup.segment();
+        putAt(20);
+        backup.setbacks.addAll(
+                ClockSetbacks.extended(List.of(), START + 5_000, START + 2, START + 20));
+        backup.at(START + 5_000);
+        backup.segment();
+        putAt(6_000);
+        ObjectName newest = backup.segment();
+
+        assertThat(revisionAt(1)).isEqualTo(2);
+        assertThat(revisionAt(5_500)).isEqualTo(4);
+        assertThatThrownBy(() -> revisionAt(30))
+                .hasMessageContaining(
+                        "of 2023-11-14T22:13:22Z to 2023-11-14T22:23:40Z are not known");
+
+        Files.write(backup.file(newest), new byte[0]);
+        assertThat(revisionAt(1)).isEqualTo(2);
+        assertThatThrownBy(() -> revisionAt(30)).hasMessageContaining("clock had jumped");
     }
 
     @Test

@@ -1,0 +1,42 @@
+package io.lattice.server.backup.shipping;
+
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.ObjectStore;
+
+import java.io.IOException;
+
+/// Keeps a leader from writing to a backup that its folder or its keyring does not continue. One node
+/// with a share that is not mounted, or with an outdated keyring, would otherwise make a backup that
+/// looks healthy but is lost, unreadable or unencrypted.
+///
+/// @param location this node's `backup.to`
+record Continuity(String location) {
+    private static final String ACCEPT =
+            "If that is intended, run lattice backup now --accept-change";
+
+    /// Checks that this node may write the tenant's next object.
+    void require(ObjectStore store, HostedTenant tenant) throws IOException {
+        BackupMark mark = tenant.state().backup();
+        if (mark.getAcceptedBase() > mark.getBase().getSequence()) {
+            return;
+        }
+        TimelineId timeline = new TimelineId(tenant.tenant().name(), mark.getTimeline());
+        if (mark.getLocation().equals(location) && store.hasVanished(timeline.toString())) {
+            throw new IOException(
+                    "the leader finds no folder %s in %s, which may not be mounted or not be shared by all nodes. %s"
+                            .formatted(timeline, location, ACCEPT));
+        }
+        String keyId = mark.getBase().getKeyId();
+        if (!keyId.isEmpty() && !store.hasKeyAsNewAs(keyId)) {
+            String found =
+                    store.keyId().isEmpty()
+                            ? "no keyring"
+                            : "an older or another keyring, with the active key " + store.keyId();
+            throw new IOException(
+                    "the backup is encrypted with key %s, but the leader has %s. %s"
+                            .formatted(keyId, found, ACCEPT));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.lattice.server.backup.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.TimelineId;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import picocli.CommandLine;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+class BackupPruneCommandTest {
+    private static final TimelineId REPLACED = new TimelineId("acme", "0001ba9876543210");
+    private static final TimelineId CURRENT = new TimelineId("acme", "0002456789abcdef");
+
+    @TempDir Path backup;
+
+    /// Stores an empty base that was made at a second of 1970.
+    private Path base(TimelineId timeline, long second) throws IOException {
+        Path file = backup.resolve(timeline.path(new ObjectName.Base(1, 2, second, 0)));
+        Files.createDirectories(file.getParent());
+        return Files.createFile(file);
+    }
+
+    private void prune() {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text, true);
+        int status =
+                new CommandLine(new BackupPruneCommand(Map.of()))
+                        .setOut(out)
+                        .setErr(out)
+                        .execute("--from", backup.toString(), "--yes");
+        assertThat(status).as(text.toString()).isZero();
+    }
+
+    @Test
+    void aTimelineThatEndedBeforeTheRetentionIsDeleted() throws IOException {
+        Path replaced = base(REPLACED, 100);
+        Path current = base(CURRENT, 200);
+
+        prune();
+
+        assertThat(replaced).doesNotExist();
+        assertThat(current).exists();
+    }
+
+    @Test
+    void anIdleTimelineStaysAlthoughTheClusterThatItReplacedWentOnWriting() throws IOException {
+        Path replaced = base(REPLACED, 300);
+        Path current = base(CURRENT, 200);
+
+        prune();
+
+        assertThat(replaced).exists();
+        assertThat(current).exists();
+    }
+}

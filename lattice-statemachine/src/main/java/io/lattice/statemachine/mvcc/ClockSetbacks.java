@@ -1,0 +1,83 @@
+package io.lattice.statemachine.mvcc;
+
+import io.lattice.proto.store.ClockSetback;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The times that [TimeMarks] cannot map to revisions. Marks never go backwards, so a leader whose
+/// clock is behind the newest mark writes none. Once its clock has caught up, that period would look
+/// like one without changes.
+///
+/// Nobody can tell which of the two clocks was wrong. A setback therefore covers only the times that
+/// the slower clock has shown, and grows while it lasts.
+public final class ClockSetbacks {
+    /// With more setbacks than this, the two oldest are merged.
+    static final int COUNT_MAX = 32;
+
+    /// How far a setback is recorded in advance. It is extended when half of that is left.
+    static final long ADVANCE_SECONDS = 600;
+
+    private ClockSetbacks() {}
+
+    /// Returns the setback that covers a second, or null if there is none.
+    public static @Nullable ClockSetback covering(List<ClockSetback> setbacks, long second) {
+        return setbacks.stream()
+                .filter(found ->
+                        found.getFirstSecond() <= second && second <= found.getLastSecond())
+                .findFirst()
+                .orElse(null);
+    }
+
+    /// Returns whether a leader has to record or extend a setback.
+    ///
+    /// @param markedSecond the second of the newest time mark
+    public static boolean isDue(List<ClockSetback> setbacks, long markedSecond, long nowSecond) {
+        if (!TimeMarks.isFuture(markedSecond, nowSecond)) {
+            return false;
+        }
+        long needed = Math.min(markedSecond, nowSecond + ADVANCE_SECONDS / 2);
+        return setbacks.stream()
+                .noneMatch(found ->
+                        found.getFirstSecond() <= nowSecond && needed <= found.getLastSecond());
+    }
+
+    /// Returns the setbacks with one that covers the present.
+    ///
+    /// @param firstSecond the first second that is in doubt, if the setback is a new one
+    public static List<ClockSetback> extended(
+            List<ClockSetback> setbacks, long markedSecond, long firstSecond, long nowSecond) {
+        List<ClockSetback> extended = new ArrayList<>(setbacks);
+        ClockSetback present =
+                ClockSetback.newBuilder()
+                        .setFirstSecond(firstSecond)
+                        .setLastSecond(Math.min(markedSecond, nowSecond + ADVANCE_SECONDS))
+                        .setMarkedSecond(markedSecond)
+                        .build();
+        boolean lasts = !extended.isEmpty() && extended.getLast().getMarkedSecond() == markedSecond;
+        extended.add(lasts ? merged(extended.removeLast(), present) : present);
+        if (extended.size() > COUNT_MAX) {
+            ClockSetback oldest = extended.removeFirst();
+            extended.set(0, merged(oldest, extended.getFirst()));
+        }
+        return extended;
+    }
+
+    private static ClockSetback merged(ClockSetback earlier, ClockSetback later) {
+        return later.toBuilder()
+                .setFirstSecond(Math.min(earlier.getFirstSecond(), later.getFirstSecond()))
+                .setLastSecond(Math.max(earlier.getLastSecond(), later.getLastSecond()))
+                .build();
+    }
+
+    /// Describes a setback for an error message.
+    public static String describe(ClockSetback setback) {
+        return "the revisions of %s to %s are not known, because a leader's clock had jumped"
+                .formatted(
+                        Instant.ofEpochSecond(setback.getFirstSecond()),
+                        Instant.ofEpochSecond(setback.getLastSecond()));
+    }
+}
