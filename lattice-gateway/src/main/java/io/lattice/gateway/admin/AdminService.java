@@ -33,7 +33,6 @@ import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
-
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

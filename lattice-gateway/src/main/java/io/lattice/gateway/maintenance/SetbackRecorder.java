@@ -10,16 +10,14 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.TimeMarks;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Records in a tenant's backup mark that the leader's clock is behind the time marks; see
 /// [ClockSetbacks]. It runs on nodes without a backup too, because `lattice undo` needs the result.
@@ -86,8 +84,7 @@ public final class SetbackRecorder {
         try (ReadView view = group.store().view();
                 TimeMarks marks = new TimeMarks(view.stored(), tenant.keyspace())) {
             TimeMark last = marks.of(marks.revisionAt(now, view.revision(tenant.keyspace())));
-            // A time means the beginning of its second, so the second after the mark is still
-            // known.
+            // The state when the next second began is still known.
             return last == null ? now : Math.min(now, last.getSecond() + 2);
         }
     }

@@ -2,11 +2,9 @@ package io.lattice.it.backup;
 
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -21,11 +19,6 @@ import io.lattice.it.manifest.ControlPlane;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.store.BackupMark;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +27,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Real nodes back up to a folder, lose everything, and are restored.
 class ContinuousBackupTest {
@@ -332,7 +328,7 @@ class ContinuousBackupTest {
 
     @Test
     @Tag("faults")
-    void timesThatAJumpOfTheClockHasHiddenAreRefusedAfterwards() {
+    void timesThatAJumpOfTheClockHasHiddenAreRefusedAfterwards() throws IOException {
         Path folder = CLUSTERS.directory("jumped-backup");
         WallClock clock = WallClock.create(CLUSTERS.directory("clock"));
         LatticeKind kind = new LatticeKind(BackedUpNode.sections(folder, ""), null, clock, false);
@@ -354,6 +350,15 @@ class ContinuousBackupTest {
                         found.getMark().getSetbacksCount() == 1
                                 && found.getMark().getServedRequests()
                                         == found.getMark().getRequests());
+
+        Path away = Files.move(folder, CLUSTERS.directory("jumped-away"));
+        node.put("default", "k", "unsaved");
+        assertThat(node.status("default").getUnsavedSecond())
+                .as("the lag does not depend on the change's time mark")
+                .isBetween(1L, Instant.now().minus(Duration.ofHours(2)).getEpochSecond());
+        Files.move(away, folder);
+        node.awaitSaved("default");
+
         clock.jump(spec, Duration.ZERO);
         node.put("default", "k", "now");
         node.awaitSaved("default");
@@ -374,6 +379,6 @@ class ContinuousBackupTest {
                                 .err())
                 .contains("clock had jumped");
         assertThat(node.run("undo", "--to", "30m ago", "--dry-run").orThrow().out())
-                .contains("return to revision 4 ", "again with --to-revision 4");
+                .contains("return to revision 5 ", "again with --to-revision 5");
     }
 }

@@ -44,11 +44,6 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -56,6 +51,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// One Raft group running on this node. It bundles the local Raft member, the group's background
 /// tasks (such as lease expiry, automatic compaction and corruption checks), and the etcd gRPC

@@ -1,12 +1,10 @@
 package io.lattice.statemachine.mvcc;
 
 import io.lattice.proto.store.ClockSetback;
-
-import org.jspecify.annotations.Nullable;
-
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The times that [TimeMarks] cannot map to revisions. Marks never go backwards, so a leader whose
 /// clock is behind the newest mark writes none. Once its clock has caught up, that period would look

@@ -3,10 +3,8 @@ package io.lattice.statemachine.mvcc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.proto.store.ClockSetback;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class ClockSetbacksTest {
     private static final long MARKED = 1_800_000_000;

@@ -7,7 +7,6 @@ import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.client.ClusterAddress;
 import io.lattice.server.client.EtcdClient;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

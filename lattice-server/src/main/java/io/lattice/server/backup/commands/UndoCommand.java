@@ -9,17 +9,6 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.jspecify.annotations.Nullable;
-
-import picocli.CommandLine.Command;
-import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.ZoneId;
@@ -28,6 +17,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /// Implements `lattice undo`.
 @Command(
@@ -35,7 +32,7 @@ import java.util.stream.Stream;
         sortOptions = false,
         description = {
             "Give keys their old values back while the cluster runs.",
-            "It shows its plan and asks. Old values come from the history or, if that is compacted, from the backup. After a kill, run the same command again, but give the --to-revision that it has named instead of --to."
+            "It shows its plan and asks. Old values come from the history or, if that is compacted, from the backup. After a kill, run it again with the revision that its plan has named."
         },
         footer = {
             "",

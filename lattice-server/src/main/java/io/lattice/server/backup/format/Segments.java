@@ -3,7 +3,6 @@ package io.lattice.server.backup.format;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.SegmentHeader;
 import io.lattice.proto.store.ClockSetback;
@@ -14,9 +13,6 @@ import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.transfer.HistoryOrder;
 import io.lattice.statemachine.transfer.HistorySink;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,6 +21,7 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Writes and reads segments. A segment is gzipped. It holds a [SegmentHeader] and
 /// [HistoryRecord]s, each after its length, and then the SHA-256 of all of that. The last record is

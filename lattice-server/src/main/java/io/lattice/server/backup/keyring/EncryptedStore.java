@@ -3,15 +3,13 @@ package io.lattice.server.backup.keyring;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
 import java.time.Instant;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Encrypts what is written to another store, and decrypts what is read from it. Names are not
 /// encrypted. Wrong content is a [BadObjectException], and failures of the other store pass through

@@ -1,14 +1,13 @@
 package io.lattice.server.backup.keyring;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Keeps a keyring up to date. If its source fails, the problem is logged once and the previous
 /// keyring stays. Any valid keyring is adopted, as it would be after a restart.

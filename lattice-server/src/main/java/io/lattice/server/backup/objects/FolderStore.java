@@ -1,9 +1,6 @@
 package io.lattice.server.backup.objects;
 
 import io.lattice.statemachine.storage.FileTrees;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -22,6 +19,7 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps objects as files below a folder. An upload is written under a temporary name, fsynced and
 /// renamed. Folders are created as needed, accessible only to their owner.

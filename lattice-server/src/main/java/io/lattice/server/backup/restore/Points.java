@@ -10,11 +10,6 @@ import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.TimeMarks;
-
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
@@ -23,6 +18,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Finds the [Point] that a [RestoreTarget] means in a timeline, and words the errors if there is none.
 record Points(ObjectStore store, Timeline timeline) {

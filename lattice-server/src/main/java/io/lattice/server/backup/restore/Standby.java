@@ -10,9 +10,6 @@ import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -22,6 +19,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps a tenant that holds a copy of a backup up to date with that backup's new segments. Its
 /// position is in the tenant's replicated state, so any process can take over.

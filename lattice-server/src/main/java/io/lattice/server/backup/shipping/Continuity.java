@@ -4,7 +4,6 @@ import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
-
 import java.io.IOException;
 
 /// Keeps a leader from writing to a backup that its folder or its keyring does not continue. One node

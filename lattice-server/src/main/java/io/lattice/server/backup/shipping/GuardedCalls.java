@@ -3,7 +3,6 @@ package io.lattice.server.backup.shipping;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
 import io.lattice.server.time.Durations;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;

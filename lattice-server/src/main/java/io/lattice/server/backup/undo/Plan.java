@@ -3,7 +3,6 @@ package io.lattice.server.backup.undo;
 import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

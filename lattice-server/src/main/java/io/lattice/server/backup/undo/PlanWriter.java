@@ -1,7 +1,6 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.etcdserverpb.Compare;
 import io.lattice.proto.etcdserverpb.Compare.CompareResult;
 import io.lattice.proto.etcdserverpb.Compare.CompareTarget;
@@ -14,7 +13,6 @@ import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.statemachine.txn.Refusal;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

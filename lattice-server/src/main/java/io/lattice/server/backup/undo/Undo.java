@@ -14,13 +14,11 @@ import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// Makes the plan of an undo. Old values come from the cluster's history. If that is compacted,
 /// before or during the planning, they come from the backup.

@@ -1,11 +1,9 @@
 package io.lattice.server.backup.restore;
 
 import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-
 import io.lattice.proto.command.Command;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
@@ -23,7 +21,6 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.transfer.HistoryExport;
 import io.lattice.statemachine.txn.Outcome;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
