@@ -1,6 +1,7 @@
 package io.lattice.server.time;
 
 import com.google.common.base.Splitter;
+import io.lattice.proto.store.ClockSetback;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -149,5 +150,11 @@ public final class Moments {
     /// Prints a second in UTC, in a form that [#parse] accepts.
     public static String format(long second) {
         return Instant.ofEpochSecond(second).toString();
+    }
+
+    /// Describes for an error message the period that a jump of a clock has hidden.
+    public static String describe(ClockSetback setback) {
+        return "the revisions of %s to %s are not known, because a leader's clock had jumped"
+                .formatted(format(setback.getFirstSecond()), format(setback.getLastSecond()));
     }
 }

@@ -1,7 +1,6 @@
 package io.lattice.statemachine.mvcc;
 
 import io.lattice.proto.store.ClockSetback;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -69,13 +68,5 @@ public final class ClockSetbacks {
                 .setFirstSecond(Math.min(earlier.getFirstSecond(), later.getFirstSecond()))
                 .setLastSecond(Math.max(earlier.getLastSecond(), later.getLastSecond()))
                 .build();
-    }
-
-    /// Describes a setback for an error message.
-    public static String describe(ClockSetback setback) {
-        return "the revisions of %s to %s are not known, because a leader's clock had jumped"
-                .formatted(
-                        Instant.ofEpochSecond(setback.getFirstSecond()),
-                        Instant.ofEpochSecond(setback.getLastSecond()));
     }
 }

@@ -78,7 +78,7 @@ record Points(ObjectStore store, Timeline timeline) {
         if (setback != null) {
             throw new IOException(
                     "tenant %s: %s; use another time, or --revision"
-                            .formatted(timeline.id().tenant(), ClockSetbacks.describe(setback)));
+                            .formatted(timeline.id().tenant(), Moments.describe(setback)));
         }
         Set<ObjectName> reached = new HashSet<>();
         long revision = 0;

@@ -13,7 +13,6 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.keyspace.Revision;
-import io.lattice.statemachine.mvcc.ClockSetbacks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,8 +63,7 @@ public final class Undo {
             throw new IOException(
                     "--to: found %s, but %s; allowed another time, or --to-revision"
                             .formatted(
-                                    Moments.format(second),
-                                    ClockSetbacks.describe(live.getSetback())));
+                                    Moments.format(second), Moments.describe(live.getSetback())));
         }
         long revision = revisionOf(goal, live);
         if (revision != 0) {
