@@ -30,13 +30,13 @@ final class Upkeep {
     /// Asks for a base or for another timeline if the stored objects need that.
     static void check(ObjectStore store, HostedTenant tenant)
             throws IOException, InterruptedException {
-        var _ = checked(store, tenant);
+        var _ = checked(store, tenant, true);
     }
 
     /// Checks the objects, and then deletes those that the retention does not need.
     static void checkAndPrune(ObjectStore store, HostedTenant tenant, Duration retention)
             throws IOException, InterruptedException {
-        Timeline timeline = checked(store, tenant);
+        Timeline timeline = checked(store, tenant, false);
         if (timeline == null) {
             return;
         }
@@ -48,7 +48,11 @@ final class Upkeep {
     }
 
     /// Returns the tenant's timeline, or null if it has none that this cluster may prune.
-    private static @Nullable Timeline checked(ObjectStore store, HostedTenant tenant)
+    ///
+    /// @param mayBeginFolder whether a folder that is gone counts as a gap. Otherwise it is left to
+    ///     [Continuity], because a share may have been unmounted since that check
+    private static @Nullable Timeline checked(
+            ObjectStore store, HostedTenant tenant, boolean mayBeginFolder)
             throws IOException, InterruptedException {
         BackupMark before = tenant.state().backup();
         if (before.getTimeline().isEmpty()) {
@@ -69,6 +73,9 @@ final class Upkeep {
             return timeline;
         }
         if (!reaches(timeline, before)) {
+            if (!mayBeginFolder && store.hasVanished(timeline.id().toString())) {
+                return null;
+            }
             requireWritable(store, tenant);
             if (reaches(Timeline.list(store, timeline.id()), before)) {
                 return null;
