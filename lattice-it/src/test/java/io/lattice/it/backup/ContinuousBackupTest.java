@@ -177,12 +177,7 @@ class ContinuousBackupTest {
         node.awaitSaved("default");
 
         point(link, node.cluster().node(0).config());
-        node.put("default", "k", "held");
-        node.compact("default", node.put("default", "k", "newest"));
-        node.await(
-                "default",
-                "the backup fails",
-                found -> found.getState() == TenantBackup.State.FAILING);
+        compactUnsavedHistory(node);
         point(link, folder);
         assertThat(node.awaitSaved("default").getMark().getGaps()).isZero();
         assertThat(output(folder, 3).exit()).isZero();
@@ -201,6 +196,16 @@ class ContinuousBackupTest {
         assertThat(output(folder, 6).exit()).isZero();
         assertThat(output(folder, 5).err())
                 .contains("does not contain revision 5", "--revision 4,");
+    }
+
+    /// Compacts a revision away while the location is broken, and waits until the backup fails.
+    private static void compactUnsavedHistory(BackedUpNode node) {
+        node.put("default", "k", "held");
+        node.compact("default", node.put("default", "k", "newest"));
+        node.await(
+                "default",
+                "the backup fails",
+                found -> found.getState() == TenantBackup.State.FAILING);
     }
 
     private static void point(Path link, Path target) throws IOException {
@@ -308,12 +313,7 @@ class ContinuousBackupTest {
 
         Files.move(folder, unmounted);
         Files.createDirectory(folder);
-        node.put("default", "k", "held");
-        node.compact("default", node.put("default", "k", "newest"));
-        node.await(
-                "default",
-                "the backup fails",
-                found -> found.getState() == TenantBackup.State.FAILING);
+        compactUnsavedHistory(node);
         node.cluster().killAll();
         node.cluster().startAll();
 
