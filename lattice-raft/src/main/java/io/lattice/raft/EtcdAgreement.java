@@ -104,7 +104,8 @@ public final class EtcdAgreement implements AutoCloseable {
                         _ -> false,
                         // No group is open, so no vote is ever stored.
                         new StoredVotes(_ -> node.walDirectory(), LOG::error),
-                        _ -> handler)
+                        _ -> handler,
+                        new FurtherServices())
                 .customize(
                         NettyServerBuilder.forAddress(
                                 host.isEmpty()

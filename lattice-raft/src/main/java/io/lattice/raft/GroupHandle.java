@@ -125,6 +125,11 @@ public final class GroupHandle {
         return stateMachine.keyspace(id);
     }
 
+    /// Returns the [FeatureLevel] that all members support, as far as this node knows.
+    public int featureLevel() {
+        return stateMachine.featureLevel();
+    }
+
     /// Returns whether this node knows that all members support a [FeatureLevel].
     public boolean has(int featureLevel) {
         return stateMachine.featureLevel() >= featureLevel;

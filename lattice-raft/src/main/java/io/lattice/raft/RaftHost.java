@@ -1,6 +1,9 @@
 package io.lattice.raft;
 
 import com.google.protobuf.ByteString;
+import io.grpc.HandlerRegistry;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.lattice.proto.peer.LoadReply;
 import io.lattice.raft.leader.LeaderSpread;
 import io.lattice.raft.leader.LedGroup;
@@ -67,6 +70,7 @@ public final class RaftHost implements AutoCloseable {
 
     private final LeaderSpread spread = new LeaderSpread(System.nanoTime());
 
+    private final FurtherServices services = new FurtherServices();
     private volatile boolean stopping;
 
     /// Whether this node is about to stop and should not be given more groups to lead.
@@ -162,6 +166,14 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
+    /// Offers a service to the other nodes of the cluster. Its calls start on the event loops of the
+    /// Raft port, and must not block them.
+    public void serve(ServerServiceDefinition service) {
+        services.add(
+                ServerInterceptors.intercept(
+                        service, NodeChannels.sameCluster(parts.settings().node().clusterId())));
+    }
+
     /// Returns the id of the node whose data a directory holds, or empty if it holds none.
     public static Optional<String> nodeOf(Path dataDirectory) throws IOException {
         return RaftIdentity.nodeOf(dataDirectory);
@@ -240,6 +252,11 @@ public final class RaftHost implements AutoCloseable {
         @Override
         public PeerSender members() {
             return parts.members();
+        }
+
+        @Override
+        public HandlerRegistry furtherServices() {
+            return services;
         }
 
         @Override

@@ -93,6 +93,7 @@ class ArchitectureTest {
                     "RatisInternals",
                     "RatisTraffic",
                     "ResponseWriter",
+                    "RoutedCall",
                     "SignatureSchemes",
                     "StreamThread",
                     "UnaryCalls",

@@ -16,10 +16,14 @@ import io.lattice.cp.manifest.ManifestSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -63,6 +67,9 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
     private volatile @Nullable RefusedManifest refused;
     private volatile @Nullable String outage;
     private volatile boolean closed;
+
+    /// The callers that wait for the next round.
+    private final BlockingQueue<CompletableFuture<Void>> refreshing = new LinkedBlockingQueue<>();
 
     // Accessed only by the agent's thread.
     private @Nullable Map<String, ByteString> lastValues;
@@ -156,6 +163,14 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         }
     }
 
+    /// Starts a round soon. The future completes when it has ended, whatever its result.
+    public CompletableFuture<Void> refresh() {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        refreshing.add(ended);
+        pauses.tell();
+        return ended;
+    }
+
     /// Returns why the control plane cannot be read, or null if there is no outage.
     public @Nullable String outage() {
         return outage;
@@ -193,7 +208,11 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
     private void run() {
         try {
             while (!closed) {
-                boolean well = round();
+                boolean told = pauses.takeTold();
+                List<CompletableFuture<Void>> waiting = new ArrayList<>();
+                refreshing.drainTo(waiting);
+                boolean well = round(told);
+                waiting.forEach(ended -> ended.complete(null));
                 firstRound.countDown();
                 pauses.await(pause(well));
             }
@@ -218,10 +237,10 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
 
     /// Runs one round.
     ///
+    /// @param told whether a change was signaled
     /// @return whether the control plane responded
-    private boolean round() {
+    private boolean round(boolean told) {
         try {
-            boolean told = pauses.takeTold();
             Reading reading = client.read();
             if (outage != null) {
                 LOG.info("the control plane answers again, at {}", client.endpoint());

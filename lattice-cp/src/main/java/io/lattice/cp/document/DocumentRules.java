@@ -5,6 +5,7 @@ import io.lattice.cp.policy.CompactionPolicy;
 import io.lattice.proto.manifest.AutoCompaction;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.LeaseTtl;
+import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.Quotas;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 
 /// Validates the tenant and group documents of a manifest, both individually and against each
 /// other.
@@ -31,24 +33,26 @@ final class DocumentRules {
     private final List<Problem> problems = new ArrayList<>();
     private final SortedMap<String, TenantDocument> tenants;
     private final SortedMap<String, GroupDocument> groups;
+    private final SortedMap<String, NodeDocument> nodes;
+    private final SortedSet<String> groupNames;
 
-    private DocumentRules(
-            SortedMap<String, TenantDocument> tenants, SortedMap<String, GroupDocument> groups) {
-        this.tenants = tenants;
-        this.groups = groups;
+    private DocumentRules(DocumentDraft draft) {
+        this.tenants = draft.tenants();
+        this.groups = draft.groups();
+        this.nodes = draft.nodes();
+        this.groupNames = draft.groupNames();
     }
 
     /// Returns all problems, in key order.
-    static List<Problem> check(
-            SortedMap<String, TenantDocument> tenants, SortedMap<String, GroupDocument> groups) {
-        DocumentRules rules = new DocumentRules(tenants, groups);
-        if (groups.isEmpty()) {
+    static List<Problem> check(DocumentDraft draft) {
+        DocumentRules rules = new DocumentRules(draft);
+        if (rules.groupNames.isEmpty()) {
             // This is never intended: deleting the prefix by mistake must not remove all tenants.
             rules.add(ManifestDocuments.GROUPS, "", "no group", "at least one");
         }
-        groups.forEach(rules::group);
+        rules.groups.forEach(rules::group);
         rules.nodes();
-        tenants.forEach(rules::tenant);
+        rules.tenants.forEach(rules::tenant);
         rules.tenantsTogether();
         return rules.problems;
     }
@@ -106,19 +110,28 @@ final class DocumentRules {
     private void nodes() {
         Map<String, Replica> byId = new HashMap<>();
         Map<Object, String> byAddress = new HashMap<>();
+        nodes.forEach((id, node) -> {
+            String key = ManifestDocuments.NODES + id;
+            name(key, id);
+            shape(key, "raftAddress", node.getRaftAddress(), Shape.ADDRESS);
+            address(key, "raftAddress", id, node.getRaftAddress(), byAddress);
+        });
         groups.forEach((name, group) -> {
             String key = ManifestDocuments.GROUPS + name;
             for (Replica replica : group.getReplicasList()) {
                 String at = "replicas[" + replica.getNodeId() + "]";
                 Replica known = byId.putIfAbsent(replica.getNodeId(), replica);
-                if (known != null
-                        && !Address.same(known.getRaftAddress(), replica.getRaftAddress())) {
+                NodeDocument node = nodes.get(replica.getNodeId());
+                String address =
+                        node != null
+                                ? node.getRaftAddress()
+                                : known == null ? null : known.getRaftAddress();
+                if (address != null && !Address.same(address, replica.getRaftAddress())) {
                     add(
                             key,
                             at + ".raftAddress",
                             JsonDocument.quote(replica.getRaftAddress()),
-                            JsonDocument.quote(known.getRaftAddress())
-                                    + ", the node's in another place");
+                            JsonDocument.quote(address) + ", the node's in another place");
                 }
                 if (known != null
                         && !known.getClientUrlsList().equals(replica.getClientUrlsList())) {
@@ -128,33 +141,58 @@ final class DocumentRules {
                             replica.getClientUrlsList().toString(),
                             known.getClientUrlsList() + ", the node's in another place");
                 }
-                String holder =
-                        byAddress.putIfAbsent(
-                                Address.key(replica.getRaftAddress()), replica.getNodeId());
-                if (holder != null && !holder.equals(replica.getNodeId())) {
-                    add(
-                            key,
-                            at + ".raftAddress",
-                            JsonDocument.quote(replica.getRaftAddress())
-                                    + ", which is the address of "
-                                    + holder,
-                            "an address of its own");
-                }
+                address(
+                        key,
+                        at + ".raftAddress",
+                        replica.getNodeId(),
+                        replica.getRaftAddress(),
+                        byAddress);
             }
         });
+    }
+
+    private void address(
+            String key, String field, String nodeId, String address, Map<Object, String> holders) {
+        String holder = holders.putIfAbsent(Address.key(address), nodeId);
+        if (holder != null && !holder.equals(nodeId)) {
+            add(
+                    key,
+                    field,
+                    JsonDocument.quote(address) + ", which is the address of " + holder,
+                    "an address of its own");
+        }
+    }
+
+    private void groupName(String key, String field, String group) {
+        if (!groupNames.contains(group)) {
+            add(
+                    key,
+                    field,
+                    group.isEmpty() ? "nothing" : JsonDocument.quote(group),
+                    groupNames.isEmpty() ? "a group" : "one of " + String.join(", ", groupNames));
+        }
+    }
+
+    private void stay(String key, TenantDocument tenant) {
+        long epoch = Math.max(0, tenant.getRoutingEpoch());
+        range(key, "since", tenant.getSince(), 0, epoch);
+        range(key, "moveEpoch", tenant.getMoveEpoch(), 0, Long.MAX_VALUE);
+        if (tenant.getMoveTo().isEmpty()) {
+            return;
+        }
+        groupName(key, "moveTo", tenant.getMoveTo());
+        range(key, "moveEpoch", tenant.getMoveEpoch(), tenant.getSince() + 1, Long.MAX_VALUE);
+        if (tenant.getMoveTo().equals(tenant.getGroup())) {
+            add(key, "moveTo", "the tenant's own group", "another group");
+        }
     }
 
     private void tenant(String name, TenantDocument tenant) {
         String key = ManifestDocuments.TENANTS + name;
         name(key, name);
         range(key, "routingEpoch", tenant.getRoutingEpoch(), 1, Long.MAX_VALUE);
-        if (!groups.containsKey(tenant.getGroup())) {
-            add(
-                    key,
-                    "group",
-                    tenant.getGroup().isEmpty() ? "nothing" : JsonDocument.quote(tenant.getGroup()),
-                    groups.isEmpty() ? "a group" : "one of " + String.join(", ", groups.keySet()));
-        }
+        groupName(key, "group", tenant.getGroup());
+        stay(key, tenant);
         if (tenant.hasWatchIdleTimeoutMs()) {
             range(
                     key,
@@ -231,10 +269,10 @@ final class DocumentRules {
         }
     }
 
-    /// Checks that each certificate identity, server name and keyspace (key prefix ID) occurs only
-    /// once across all tenants.
+    /// Checks that each server name and keyspace (key prefix ID) occurs only once across all
+    /// tenants. A certificate identity may stand for several tenants.
     private void tenantsTogether() {
-        Map<String, String> identities = new HashMap<>();
+
         Map<String, String> serverNames = new HashMap<>();
         Map<Integer, String> keyspaces = new HashMap<>();
         tenants.forEach((name, tenant) -> {
@@ -244,7 +282,7 @@ final class DocumentRules {
                     "identities.certificates",
                     name,
                     tenant.getIdentities().getCertificatesList(),
-                    identities);
+                    new HashMap<>());
             once(
                     key,
                     "identities.serverNames",

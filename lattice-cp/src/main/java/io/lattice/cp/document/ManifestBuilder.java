@@ -22,14 +22,22 @@ import java.util.Set;
 final class ManifestBuilder {
     private ManifestBuilder() {}
 
-    static Manifest build(ManifestDocuments documents, TenantDefaults defaults) {
+    static Manifest build(
+            ManifestDocuments documents,
+            TenantDefaults defaults,
+            Map<String, Manifest.Group> implied) {
         Map<String, Manifest.Tenant> tenants = new HashMap<>();
         documents
                 .tenants()
                 .forEach((name, document) -> tenants.put(name, tenant(name, document, defaults)));
-        Map<String, Manifest.Group> groups = new HashMap<>();
+        Map<String, Manifest.Group> groups = new HashMap<>(implied);
         documents.groups().forEach((name, document) -> groups.put(name, group(document)));
-        return new Manifest(tenants, groups, documents.digest());
+        Map<String, Manifest.Replica> nodes = new HashMap<>();
+        documents
+                .nodes()
+                .forEach((id, node) ->
+                        nodes.put(id, new Manifest.Replica(id, node.getRaftAddress())));
+        return new Manifest(tenants, groups, nodes, documents.digest());
     }
 
     private static Manifest.Tenant tenant(
@@ -48,7 +56,9 @@ final class ManifestBuilder {
                         document.hasWatchIdleTimeoutMs()
                                 ? Duration.ofMillis(document.getWatchIdleTimeoutMs())
                                 : defaults.watchIdleTimeout(),
-                        compaction(document.getAutoCompaction(), defaults.compaction())));
+                        compaction(document.getAutoCompaction(), defaults.compaction())),
+                new Manifest.Stay(
+                        document.getSince(), document.getMoveTo(), document.getMoveEpoch()));
     }
 
     private static CompactionPolicy compaction(AutoCompaction given, CompactionPolicy otherwise) {

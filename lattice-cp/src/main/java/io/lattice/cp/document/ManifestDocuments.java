@@ -1,5 +1,7 @@
 package io.lattice.cp.document;
 
+import com.google.common.base.Suppliers;
+import com.google.common.collect.Iterables;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
@@ -7,6 +9,7 @@ import com.google.protobuf.Message;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.Sha256;
 import io.lattice.proto.manifest.GroupDocument;
+import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.TenantDocument;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -16,35 +19,41 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The parsed and validated set of all tenant and group documents in a control plane. The documents
-/// are consistent with each other. Immutable.
+/// The parsed and validated set of all tenant, group and node documents of a cluster. The
+/// documents are consistent with each other. Immutable.
 public final class ManifestDocuments {
     /// The key prefix of all documents.
     public static final String PREFIX = "/clustor/v1/";
 
     static final String TENANTS = PREFIX + "tenants/";
     static final String GROUPS = PREFIX + "groups/";
+    static final String NODES = PREFIX + "nodes/";
 
     /// A larger set of documents is rejected without being parsed.
-    private static final int DOCUMENTS_MAX = 100_000;
+    static final int DOCUMENTS_MAX = 100_000;
 
-    private static final int DOCUMENT_BYTES_MAX = 1 << 20;
+    static final int DOCUMENT_BYTES_MAX = 1 << 20;
 
     private final SortedMap<String, TenantDocument> tenants;
     private final SortedMap<String, GroupDocument> groups;
-    private final String digest;
+    private final SortedMap<String, NodeDocument> nodes;
+    private final Set<String> impliedGroups;
+    private final Supplier<String> digest = Suppliers.memoize(() -> digest(canonical()));
 
-    private ManifestDocuments(
-            SortedMap<String, TenantDocument> tenants, SortedMap<String, GroupDocument> groups) {
-        this.tenants = Collections.unmodifiableSortedMap(tenants);
-        this.groups = Collections.unmodifiableSortedMap(groups);
-        this.digest = digest(canonical());
+    private ManifestDocuments(DocumentDraft valid) {
+        this.tenants = Collections.unmodifiableSortedMap(valid.tenants());
+        this.groups = Collections.unmodifiableSortedMap(valid.groups());
+        this.nodes = Collections.unmodifiableSortedMap(valid.nodes());
+        this.impliedGroups = valid.impliedGroups();
     }
 
     /// The result of validating a set of documents.
@@ -66,9 +75,11 @@ public final class ManifestDocuments {
     ///
     /// @param values every key under [#PREFIX]
     public static Outcome parse(Map<String, ByteString> values) {
-        List<Problem> problems = new ArrayList<>();
-        SortedMap<String, TenantDocument> tenants = new TreeMap<>();
-        SortedMap<String, GroupDocument> groups = new TreeMap<>();
+        return parse(values, Set.of());
+    }
+
+    /// Parses the documents of a cluster in which some groups exist without a document.
+    public static Outcome parse(Map<String, ByteString> values, Set<String> impliedGroups) {
         if (values.size() > DOCUMENTS_MAX) {
             return new Outcome.Refused(
                     List.of(
@@ -78,27 +89,35 @@ public final class ManifestDocuments {
                                     values.size() + " keys",
                                     "at most " + DOCUMENTS_MAX)));
         }
-        new TreeMap<>(values)
-                .forEach((key, value) -> {
-                    String json = text(key, value, problems);
-                    if (key.startsWith(TENANTS)) {
-                        TenantDocument.Builder tenant = TenantDocument.newBuilder();
-                        read(key, json, tenant, problems);
-                        tenants.put(key.substring(TENANTS.length()), tenant.build());
-                    } else if (key.startsWith(GROUPS)) {
-                        GroupDocument.Builder group = GroupDocument.newBuilder();
-                        read(key, json, group, problems);
-                        groups.put(key.substring(GROUPS.length()), group.build());
-                    } else {
-                        problems.add(
-                                new Problem(
-                                        key,
-                                        "",
-                                        "a key of an unknown kind",
-                                        TENANTS + "<tenant> and " + GROUPS + "<group>"));
-                    }
-                });
-        return check(tenants, groups, problems);
+        List<Problem> problems = new ArrayList<>();
+        DocumentDraft draft = new DocumentDraft(impliedGroups);
+        new TreeMap<>(values).forEach((key, value) -> read(key, value, draft, problems));
+        return check(draft, problems);
+    }
+
+    private static void read(
+            String key, ByteString value, DocumentDraft draft, List<Problem> problems) {
+        String json = text(key, value, problems);
+        if (key.startsWith(TENANTS)) {
+            TenantDocument.Builder tenant = TenantDocument.newBuilder();
+            read(key, json, tenant, problems);
+            draft.tenants().put(key.substring(TENANTS.length()), tenant.build());
+        } else if (key.startsWith(GROUPS)) {
+            GroupDocument.Builder group = GroupDocument.newBuilder();
+            read(key, json, group, problems);
+            draft.groups().put(key.substring(GROUPS.length()), group.build());
+        } else if (key.startsWith(NODES)) {
+            NodeDocument.Builder node = NodeDocument.newBuilder();
+            read(key, json, node, problems);
+            draft.nodes().put(key.substring(NODES.length()), node.build());
+        } else {
+            problems.add(
+                    new Problem(
+                            key,
+                            "",
+                            "a key of an unknown kind",
+                            TENANTS + "<tenant>, " + GROUPS + "<group> and " + NODES + "<node>"));
+        }
     }
 
     private static @Nullable String text(String key, ByteString value, List<Problem> problems) {
@@ -132,19 +151,27 @@ public final class ManifestDocuments {
     /// Normalizes and validates documents that are already parsed.
     ///
     /// @param problems the problems found so far
-    static Outcome check(
-            Map<String, TenantDocument> tenants,
-            Map<String, GroupDocument> groups,
-            List<Problem> problems) {
+    static Outcome check(DocumentDraft draft, List<Problem> problems) {
+        DocumentDraft ordered = draft.ordered();
         List<Problem> all = new ArrayList<>(problems);
-        SortedMap<String, TenantDocument> ordered = new TreeMap<>();
-        tenants.forEach((name, document) -> ordered.put(name, DocumentOrder.of(document)));
-        SortedMap<String, GroupDocument> orderedGroups = new TreeMap<>();
-        groups.forEach((name, document) -> orderedGroups.put(name, DocumentOrder.of(document)));
-        all.addAll(DocumentRules.check(ordered, orderedGroups));
+        all.addAll(DocumentRules.check(ordered));
         return all.isEmpty()
-                ? new Outcome.Good(new ManifestDocuments(ordered, orderedGroups))
+                ? new Outcome.Good(new ManifestDocuments(ordered))
                 : new Outcome.Refused(all);
+    }
+
+    /// Returns a copy of the documents that can be edited.
+    public DocumentDraft draft() {
+        DocumentDraft draft = new DocumentDraft(impliedGroups);
+        draft.tenants().putAll(tenants);
+        draft.groups().putAll(groups);
+        draft.nodes().putAll(nodes);
+        return draft;
+    }
+
+    /// Returns the node documents by node id.
+    public SortedMap<String, NodeDocument> nodes() {
+        return nodes;
     }
 
     /// Returns the tenant documents by name.
@@ -161,7 +188,7 @@ public final class ManifestDocuments {
     /// space, its canonical JSON and a line feed. Spelling, white space and the order of unordered
     /// lists do not affect the digest.
     public String digest() {
-        return digest;
+        return digest.get();
     }
 
     /// Returns the canonical JSON of each document, by key.
@@ -174,16 +201,11 @@ public final class ManifestDocuments {
     /// Returns one document in canonical form, or null if it cannot be parsed.
     static @Nullable JsonObject canonical(String key, ByteString value) {
         List<Problem> problems = new ArrayList<>();
-        String json = text(key, value, problems);
-        TenantDocument.Builder tenant = TenantDocument.newBuilder();
-        GroupDocument.Builder group = GroupDocument.newBuilder();
-        boolean ofTenant = key.startsWith(TENANTS);
-        read(key, json, ofTenant ? tenant : group, problems);
-        if (!problems.isEmpty() || (!ofTenant && !key.startsWith(GROUPS))) {
-            return null;
-        }
-        return CanonicalJson.of(
-                ofTenant ? DocumentOrder.of(tenant.build()) : DocumentOrder.of(group.build()));
+        DocumentDraft draft = new DocumentDraft(Set.of());
+        read(key, value, draft, problems);
+        return problems.isEmpty()
+                ? CanonicalJson.of(Iterables.getOnlyElement(draft.ordered().byKey().values()))
+                : null;
     }
 
     /// Returns the keys of the documents that the given documents depend on. A tenant depends on
@@ -206,8 +228,7 @@ public final class ManifestDocuments {
 
     SortedMap<String, JsonObject> json() {
         SortedMap<String, JsonObject> values = new TreeMap<>();
-        tenants.forEach((name, document) -> values.put(TENANTS + name, CanonicalJson.of(document)));
-        groups.forEach((name, document) -> values.put(GROUPS + name, CanonicalJson.of(document)));
+        draft().byKey().forEach((key, document) -> values.put(key, CanonicalJson.of(document)));
         return values;
     }
 
@@ -220,6 +241,11 @@ public final class ManifestDocuments {
         tenants.forEach((name, document) -> allTenants.add(name, CanonicalJson.of(document)));
         file.add(ManifestFiles.GROUPS, allGroups);
         file.add(ManifestFiles.TENANTS, allTenants);
+        if (!nodes.isEmpty()) {
+            JsonObject allNodes = new JsonObject();
+            nodes.forEach((name, document) -> allNodes.add(name, CanonicalJson.of(document)));
+            file.add(ManifestFiles.NODES, allNodes);
+        }
         return new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create().toJson(file);
     }
 
@@ -227,7 +253,12 @@ public final class ManifestDocuments {
     ///
     /// @param defaults the node's configured values for settings that a document omits
     public Manifest manifest(TenantDefaults defaults) {
-        return ManifestBuilder.build(this, defaults);
+        return manifest(defaults, Map.of());
+    }
+
+    /// Builds a node's manifest from these documents and from the groups that have none.
+    public Manifest manifest(TenantDefaults defaults, Map<String, Manifest.Group> implied) {
+        return ManifestBuilder.build(this, defaults, implied);
     }
 
     private static String digest(SortedMap<String, String> canonical) {
@@ -241,16 +272,17 @@ public final class ManifestDocuments {
     public boolean equals(@Nullable Object other) {
         return other instanceof ManifestDocuments documents
                 && documents.tenants.equals(tenants)
-                && documents.groups.equals(groups);
+                && documents.groups.equals(groups)
+                && documents.nodes.equals(nodes);
     }
 
     @Override
     public int hashCode() {
-        return digest.hashCode();
+        return Objects.hash(tenants, groups, nodes);
     }
 
     @Override
     public String toString() {
-        return digest;
+        return digest();
     }
 }

@@ -3,21 +3,23 @@ package io.lattice.cp.document;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.lattice.proto.manifest.GroupDocument;
+import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// Reads manifest documents (the descriptions of tenants and Raft groups) from JSON files. Each
-/// file is an object with the members `groups` and `tenants`, each of which maps names to
-/// documents. Several files are merged into one set.
+/// file is an object with the members `groups`, `tenants` and `nodes`, each of which maps names
+/// to documents. Several files are merged into one set.
 public final class ManifestFiles {
     static final String GROUPS = "groups";
     static final String TENANTS = "tenants";
+    static final String NODES = "nodes";
 
-    private final Map<String, TenantDocument> tenants = new TreeMap<>();
-    private final Map<String, GroupDocument> groups = new TreeMap<>();
+    private final DocumentDraft draft = new DocumentDraft(Set.of());
     private final List<Problem> problems = new ArrayList<>();
 
     /// Adds a file.
@@ -29,50 +31,61 @@ public final class ManifestFiles {
         JsonDocument.members(
                 json,
                 sink,
-                (kind, document) -> {
+                (kind, documents) -> {
                     switch (kind) {
                         case GROUPS ->
-                                document.nested(
+                                read(
+                                        documents,
+                                        sink,
                                         kind,
-                                        (group, value) -> {
-                                            GroupDocument.Builder target =
-                                                    GroupDocument.newBuilder();
-                                            read(value, target, kind + "." + group);
-                                            put(name, kind, group, groups, target.build());
-                                        });
+                                        GroupDocument.getDefaultInstance(),
+                                        draft.groups());
                         case TENANTS ->
-                                document.nested(
+                                read(
+                                        documents,
+                                        sink,
                                         kind,
-                                        (tenant, value) -> {
-                                            TenantDocument.Builder target =
-                                                    TenantDocument.newBuilder();
-                                            read(value, target, kind + "." + tenant);
-                                            put(name, kind, tenant, tenants, target.build());
-                                        });
+                                        TenantDocument.getDefaultInstance(),
+                                        draft.tenants());
+                        case NODES ->
+                                read(
+                                        documents,
+                                        sink,
+                                        kind,
+                                        NodeDocument.getDefaultInstance(),
+                                        draft.nodes());
                         default -> {
                             sink.problem(
-                                    kind, "a member that does not exist", GROUPS + ", " + TENANTS);
-                            document.skip();
+                                    kind,
+                                    "a member that does not exist",
+                                    String.join(", ", GROUPS, TENANTS, NODES));
+                            documents.skip();
                         }
                     }
                 });
     }
 
-    private static void read(JsonDocument value, Message.Builder target, String path) {
-        value.message(target, path);
-    }
-
-    private <T> void put(String file, String kind, String name, Map<String, T> known, T document) {
-        if (known.putIfAbsent(name, document) != null) {
-            problems.add(
-                    new Problem(
-                            file, kind + "." + name, "the document twice", "each document once"));
-        }
+    @SuppressWarnings("unchecked") // A message's builder builds messages of the same type.
+    private static <T extends Message> void read(
+            JsonDocument documents,
+            JsonDocument.Sink sink,
+            String kind,
+            T prototype,
+            Map<String, T> known) {
+        documents.nested(
+                kind,
+                (name, value) -> {
+                    Message.Builder target = prototype.newBuilderForType();
+                    value.message(target, kind + "." + name);
+                    if (known.putIfAbsent(name, (T) target.build()) != null) {
+                        sink.problem(kind + "." + name, "the document twice", "each document once");
+                    }
+                });
     }
 
     /// Validates the files' documents as a complete manifest.
     public ManifestDocuments.Outcome alone() {
-        return ManifestDocuments.check(tenants, groups, problems);
+        return ManifestDocuments.check(draft, problems);
     }
 
     /// Overlays the files' documents on the existing ones, replacing those with the same key, and
@@ -86,10 +99,7 @@ public final class ManifestFiles {
             return alone();
         }
         Map<String, ByteString> values = new TreeMap<>(before);
-        tenants.forEach(
-                (name, document) -> values.put(ManifestDocuments.TENANTS + name, json(document)));
-        groups.forEach(
-                (name, document) -> values.put(ManifestDocuments.GROUPS + name, json(document)));
+        draft.byKey().forEach((key, document) -> values.put(key, json(document)));
         return ManifestDocuments.parse(values);
     }
 

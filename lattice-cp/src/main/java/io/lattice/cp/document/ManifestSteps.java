@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /// Validates the transition from one manifest (the cluster's tenants and Raft groups) to the next.
-/// A tenant may not change its group or lower its routing epoch (the counter that invalidates
-/// commands routed earlier). A Raft group must keep at least one of its voters, or the nodes would
+/// A tenant may not lower its routing epoch (the counter that invalidates commands routed earlier),
+/// and only a move changes its group. A Raft group must keep at least one of its voters, or the nodes would
 /// bootstrap it a second time. Only tenants and groups that are in both manifests are checked.
 public final class ManifestSteps {
     private ManifestSteps() {}
@@ -35,6 +35,36 @@ public final class ManifestSteps {
                     }
                 });
         return problems;
+    }
+
+    /// Returns the problems of a transition that a person has made by editing the documents. Such
+    /// an edit must also leave alone what creating, moving and erasing a tenant has recorded.
+    public static List<Problem> problemsOfEdit(ManifestDocuments before, ManifestDocuments after) {
+        List<Problem> problems = new ArrayList<>(problems(before, after));
+        after.tenants()
+                .forEach((name, tenant) -> {
+                    TenantDocument former = before.tenants().get(name);
+                    if (former != null && !stay(former).equals(stay(tenant))) {
+                        problems.add(
+                                new Problem(
+                                        ManifestDocuments.TENANTS + name,
+                                        "",
+                                        stay(tenant),
+                                        stay(former)
+                                                + ": `lattice tenant` sets these fields, so begin"
+                                                + " with what `lattice cp show` prints"));
+                    }
+                });
+        return problems;
+    }
+
+    private static String stay(TenantDocument tenant) {
+        return "since %d, moveTo %s, moveEpoch %d, erasing %b"
+                .formatted(
+                        tenant.getSince(),
+                        JsonDocument.quote(tenant.getMoveTo()),
+                        tenant.getMoveEpoch(),
+                        tenant.getErasing());
     }
 
     /// Requires a common voter. Nodes that know none of the former voters would bootstrap the group
@@ -74,16 +104,17 @@ public final class ManifestSteps {
                             before.getRoutingEpoch()
                                     + " or more: that is in force, and an epoch never goes back"));
         }
-        if (!after.getGroup().equals(before.getGroup())) {
-            // The tenant's data would stay behind in its former group.
+        // With a new `since`, a group serves the tenant only if its log shows the move.
+        boolean moved = after.getSince() != before.getSince() && after.getSince() > 0;
+        if (!after.getGroup().equals(before.getGroup()) && !moved) {
             problems.add(
                     new Problem(
                             key,
                             "group",
                             JsonDocument.quote(after.getGroup()),
                             JsonDocument.quote(before.getGroup())
-                                    + ": that is in force, and this version doesn't move a tenant's"
-                                    + " data"));
+                                    + ": that is in force, and only `lattice tenant move` takes a tenant's"
+                                    + " data along"));
         }
     }
 }

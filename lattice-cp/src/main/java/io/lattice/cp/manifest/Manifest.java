@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,15 +22,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param tenants by name
 /// @param groups by id
+/// @param registeredNodes the nodes that are registered, whether or not a group has them, by id
 /// @param digest "sha256:" and hexadecimal digits: the same on every node that has the same
 ///     manifest
-public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, String digest) {
+public record Manifest(
+        Map<String, Tenant> tenants,
+        Map<String, Group> groups,
+        Map<String, Replica> registeredNodes,
+        String digest) {
     /// The manifest without tenants or groups, which a node uses until it receives one.
     public static final Manifest EMPTY = new Manifest(Map.of(), Map.of());
 
     public Manifest {
         tenants = Map.copyOf(tenants);
         groups = Map.copyOf(groups);
+        registeredNodes = Map.copyOf(registeredNodes);
         for (Map.Entry<String, Tenant> entry : tenants.entrySet()) {
             if (!groups.containsKey(entry.getValue().group())) {
                 throw new IllegalArgumentException(
@@ -57,7 +65,22 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
 
     /// Creates a manifest that has no source documents. Its digest is computed from its values.
     public Manifest(Map<String, Tenant> tenants, Map<String, Group> groups) {
-        this(tenants, groups, digest(tenants, groups));
+        this(tenants, groups, Map.of(), digest(tenants, groups));
+    }
+
+    /// Returns all nodes by id: those of the groups, and the registered ones.
+    public SortedMap<String, Replica> nodes() {
+        SortedMap<String, Replica> nodes = new TreeMap<>(registeredNodes);
+        groups.values()
+                .forEach(group -> group.members().forEach(node -> nodes.put(node.nodeId(), node)));
+        return nodes;
+    }
+
+    /// Returns a copy in which some tenants are replaced. The digest stays the same.
+    public Manifest withTenants(Map<String, Tenant> replaced) {
+        Map<String, Tenant> all = new HashMap<>(tenants);
+        all.putAll(replaced);
+        return new Manifest(all, groups, registeredNodes, digest);
     }
 
     private static String digest(Map<String, Tenant> tenants, Map<String, Group> groups) {
@@ -68,11 +91,12 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
     ///
     /// @param keyspace the id that all its keys begin with; positive
     /// @param group the Raft group that holds it
-    /// @param routingEpoch counts the tenant's moves between groups; positive
+    /// @param routingEpoch rises with each of the tenant's moves between groups; positive
     /// @param access the clients that may use it
     /// @param leaseTtl its lease TTL limits
     /// @param quota its rate and storage limits
     /// @param service its service settings
+    /// @param stay since when it is in its group, and whether it is to move
     public record Tenant(
             int keyspace,
             String group,
@@ -80,7 +104,8 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
             Access access,
             LeaseTtlPolicy leaseTtl,
             QuotaPolicy quota,
-            Service service) {
+            Service service,
+            Stay stay) {
         public Tenant {
             if (keyspace < 1) {
                 throw new IllegalArgumentException(
@@ -97,6 +122,31 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
             Objects.requireNonNull(service, "service");
         }
 
+        /// Creates a tenant that has always been in its group.
+        public Tenant(
+                int keyspace,
+                String group,
+                long routingEpoch,
+                Access access,
+                LeaseTtlPolicy leaseTtl,
+                QuotaPolicy quota,
+                Service service) {
+            this(keyspace, group, routingEpoch, access, leaseTtl, quota, service, Stay.ALWAYS);
+        }
+
+        /// Returns this tenant as it is after a move.
+        public Tenant movedTo(String target, long epoch) {
+            return new Tenant(
+                    keyspace,
+                    target,
+                    epoch,
+                    access,
+                    leaseTtl,
+                    quota,
+                    service,
+                    new Stay(epoch, "", epoch));
+        }
+
         /// Creates a tenant with the default service settings.
         public Tenant(
                 int keyspace,
@@ -107,6 +157,16 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
                 QuotaPolicy quota) {
             this(keyspace, group, routingEpoch, access, leaseTtl, quota, Service.USUAL);
         }
+    }
+
+    /// A tenant's stay in its group.
+    ///
+    /// @param since the routing epoch at which it came there, or 0 if it has always been there
+    /// @param moveTo the group to which it is being moved, or empty
+    /// @param moveEpoch the routing epoch of the latest attempt to move it, or 0
+    public record Stay(long since, String moveTo, long moveEpoch) {
+        /// The stay of a tenant that no command has created or moved.
+        public static final Stay ALWAYS = new Stay(0, "", 0);
     }
 
     /// The settings that control how a tenant is served.
@@ -210,8 +270,12 @@ public record Manifest(Map<String, Tenant> tenants, Map<String, Group> groups, S
 
         /// Returns whether the node is a member in any role.
         public boolean hasNode(String nodeId) {
-            return Stream.concat(voters.stream(), listeners.stream())
-                    .anyMatch(member -> member.nodeId().equals(nodeId));
+            return members().stream().anyMatch(member -> member.nodeId().equals(nodeId));
+        }
+
+        /// Returns the voters, followed by the listeners.
+        public List<Replica> members() {
+            return Stream.concat(voters.stream(), listeners.stream()).toList();
         }
 
         /// Omits the durability if it is unset, because this text is part of a manifest's digest.

@@ -18,6 +18,12 @@ public final class StandaloneManifest implements ManifestSource {
     /// The tenant with keyspace 1.
     public static final String FIRST_TENANT = "default";
 
+    /// The name under which backups hold the cluster's own catalog. No tenant can have it.
+    public static final String CATALOG = "_catalog";
+
+    /// The keyspace of that catalog. The keyspaces of tenants are positive.
+    public static final int CATALOG_KEYSPACE = Integer.MIN_VALUE;
+
     private static final int FIRST_KEYSPACE = 1;
     private static final long ROUTING_EPOCH = 1;
 
@@ -66,6 +72,9 @@ public final class StandaloneManifest implements ManifestSource {
     public static int keyspace(String tenant) {
         if (tenant.equals(FIRST_TENANT)) {
             return FIRST_KEYSPACE;
+        }
+        if (tenant.equals(CATALOG)) {
+            return CATALOG_KEYSPACE;
         }
         byte[] digest = Sha256.digest(tenant.getBytes(StandardCharsets.UTF_8));
         int hash = ByteBuffer.wrap(digest).getInt() & Integer.MAX_VALUE;

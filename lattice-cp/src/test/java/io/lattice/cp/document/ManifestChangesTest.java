@@ -33,7 +33,7 @@ class ManifestChangesTest {
                         "/clustor/v1/tenants/acme: routingEpoch: found 2; allowed 3 or more: that"
                                 + " is in force, and an epoch never goes back",
                         "/clustor/v1/tenants/acme: group: found \"g2\"; allowed \"g1\": that is in"
-                                + " force, and this version doesn't move a tenant's data");
+                                + " force, and only `lattice tenant move` takes a tenant's data along");
         assertThat(ManifestSteps.problems(before, before)).isEmpty();
     }
 

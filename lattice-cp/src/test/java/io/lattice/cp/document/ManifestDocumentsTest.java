@@ -235,7 +235,7 @@ class ManifestDocumentsTest {
                         acme
                                 + "qps: found a field that does not exist; allowed routingEpoch,"
                                 + " group, active, identities, quotas, leaseTtl,"
-                                + " watchIdleTimeoutMs, autoCompaction",
+                                + " watchIdleTimeoutMs, autoCompaction, since, moveTo, moveEpoch, moveFailure, movedSecond, erasing",
                         acme + "active: found \"yes\"; allowed true or false",
                         acme
                                 + "quotas.storedBytes: found 1.5; allowed a whole number of at most"
@@ -262,11 +262,11 @@ class ManifestDocumentsTest {
                                 + " leaseTtl.minSeconds says",
                         "/clustor/v1/tenants/a b: found the name \"a b\"; allowed " + name,
                         "/clustor/v1/tenant/acme: found a key of an unknown kind; allowed"
-                                + " /clustor/v1/tenants/<tenant> and /clustor/v1/groups/<group>");
+                                + " /clustor/v1/tenants/<tenant>, /clustor/v1/groups/<group> and /clustor/v1/nodes/<node>");
     }
 
     @Test
-    void refusesWhatTwoTenantsShare() {
+    void twoTenantsMayShareACertificateButNotAServerName() {
         String tenant =
                 """
                 {"routingEpoch": 1, "group": "g1",
@@ -284,11 +284,39 @@ class ManifestDocumentsTest {
 
         assertThat(problems)
                 .containsExactly(
-                        "/clustor/v1/tenants/b: identities.certificates: found \"shared\", which"
-                                + " stands for tenant a; allowed each of them once, for one tenant",
                         "/clustor/v1/tenants/b: identities.serverNames: found \"shared.test\","
                                 + " which stands for tenant a; allowed each of them once, for one"
                                 + " tenant");
+    }
+
+    @Test
+    void refusesAMoveThatCannotHappen() {
+        String tenant =
+                """
+                {"routingEpoch": 3, "group": "g1", "since": %d, "moveTo": "%s", "moveEpoch": %d}
+                """;
+        List<String> problems =
+                problems(
+                        "groups/g1",
+                        G1,
+                        "tenants/a",
+                        tenant.formatted(2, "g1", 4),
+                        "tenants/b",
+                        tenant.formatted(4, "g9", 5));
+
+        assertThat(problems)
+                .containsExactly(
+                        "/clustor/v1/tenants/a: moveTo: found the tenant's own group; allowed another group",
+                        "/clustor/v1/tenants/b: since: found 4; allowed 0 to 3",
+                        "/clustor/v1/tenants/b: moveTo: found \"g9\"; allowed one of g1");
+    }
+
+    @Test
+    void refusesANodeAtTheAddressOfAnother() {
+        assertThat(problems("groups/g1", G1, "nodes/n4", "{\"raftAddress\": \"h1:2380\"}"))
+                .singleElement()
+                .asString()
+                .contains("found \"h1:2380\", which is the address of n4");
     }
 
     @Test

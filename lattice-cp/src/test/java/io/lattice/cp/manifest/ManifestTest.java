@@ -136,7 +136,8 @@ class ManifestTest {
                         TTL,
                         new QuotaPolicy(1, 2, 3, QuotaPolicy.SpaceRecovery.AUTOMATIC),
                         new Manifest.Service(
-                                false, Duration.ofSeconds(4), new CompactionPolicy.Revisions(5)));
+                                false, Duration.ofSeconds(4), new CompactionPolicy.Revisions(5)),
+                        new Manifest.Stay(6, "g2", 8));
         Manifest.Replica listener =
                 new Manifest.Replica("n2", "h2:2380", List.of("http://a", "http://b"));
         Manifest.Group synced =
@@ -146,7 +147,12 @@ class ManifestTest {
         Map<String, Manifest.Group> groups = Map.of("g2", synced, "g1", GROUP);
 
         assertThat(ManifestText.of(tenants, groups))
-                .isEqualTo(new TreeMap<>(tenants) + "\n" + new TreeMap<>(groups));
+                .isEqualTo(
+                        new TreeMap<>(tenants)
+                                        .toString()
+                                        .replace(", stay=" + Manifest.Stay.ALWAYS, "")
+                                + "\n"
+                                + new TreeMap<>(groups));
     }
 
     private static Manifest.Tenant tenant(int keyspace, String group) {

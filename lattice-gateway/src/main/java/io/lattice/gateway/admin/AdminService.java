@@ -1,75 +1,81 @@
 package io.lattice.gateway.admin;
 
-import io.grpc.Status;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.rpc.LinearizableGate;
-import io.lattice.gateway.rpc.Proposals;
 import io.lattice.gateway.rpc.Reply;
+import io.lattice.proto.admin.AddNodeRequest;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.BackupStatusResponse;
+import io.lattice.proto.admin.ClusterStatus;
+import io.lattice.proto.admin.CreateGroupRequest;
+import io.lattice.proto.admin.CreateTenantRequest;
+import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.admin.DescribeImportRequest;
+import io.lattice.proto.admin.EraseTenantResponse;
+import io.lattice.proto.admin.GroupStatus;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
+import io.lattice.proto.admin.ListTenantsRequest;
+import io.lattice.proto.admin.ListTenantsResponse;
+import io.lattice.proto.admin.MoveTenantRequest;
+import io.lattice.proto.admin.NodeStatus;
+import io.lattice.proto.admin.PlanBalanceRequest;
+import io.lattice.proto.admin.PlanBalanceResponse;
+import io.lattice.proto.admin.RemoveNodeRequest;
+import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
-import io.lattice.proto.command.Command;
+import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.admin.TenantName;
+import io.lattice.proto.admin.TenantStatus;
+import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.proto.history.TimeMark;
+import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
-import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
-import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.TimeMarks;
 import io.lattice.statemachine.query.QueryExecutor;
-import io.lattice.statemachine.txn.Outcome;
-import io.lattice.statemachine.txn.Refusal;
-import io.lattice.statemachine.txn.RefusalException;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /// Implements `lattice.admin.v1.Admin`. A call reaches the instance of its caller's Raft group, but
-/// may concern any tenant that this node hosts. `Administration` has checked the caller by then.
+/// may concern any tenant, group or node. `Administration` has checked the caller by then.
 public final class AdminService extends AdminGrpc.AdminImplBase {
+    /// The timeout of a call that is passed on to a tenant's group.
+    private static final Duration TENANT_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final Status NOT_UPGRADED =
-            Status.UNAVAILABLE.withDescription(
-                    "lattice: not every member runs a version with backups and imports yet");
-
-    private static final Status NO_TARGET =
-            Status.FAILED_PRECONDITION.withDescription(
-                    "lattice: continuous backup is off: this node has no backup.to");
+    /// How long the status of the backups waits for the groups of other nodes.
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
     private final GroupHandle group;
     private final LinearizableGate gate;
     private final FairExecutor scans;
-    private final TenantDirectory directory;
-    private final String backupTarget;
+    private final AdminParts parts;
 
     /// Creates the service of one Raft group.
-    ///
-    /// @param backupTarget where this node writes backups; empty if it writes none
     public AdminService(
-            GroupHandle group,
-            LinearizableGate gate,
-            FairExecutor scans,
-            TenantDirectory directory,
-            String backupTarget) {
+            GroupHandle group, LinearizableGate gate, FairExecutor scans, AdminParts parts) {
         this.group = group;
         this.gate = gate;
         this.scans = scans;
-        this.directory = directory;
-        this.backupTarget = backupTarget;
+        this.parts = parts;
     }
 
     @Override
@@ -117,20 +123,40 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     @Override
     public void backupStatus(
             BackupStatusRequest request, StreamObserver<BackupStatusResponse> observer) {
-        read(Tenant.current(), new Reply<>(observer), this::backupStatus);
+        Blocking.serve(observer, () -> backupStatus(request));
     }
 
-    private BackupStatusResponse backupStatus() {
-        BackupStatusResponse.Builder response =
-                BackupStatusResponse.newBuilder()
-                        .setTarget(backupTarget)
-                        .setSecond(Instant.now().getEpochSecond());
-        for (Tenant tenant : directory.tenants().get().all()) {
-            GroupHandle hosting = directory.groups().apply(tenant.group());
-            if (hosting == null) {
+    private BackupStatusResponse backupStatus(BackupStatusRequest request)
+            throws InterruptedException {
+        BackupStatusResponse own = parts.backups().status();
+        Map<String, TenantBackup> found = new HashMap<>();
+        own.getTenantsList().forEach(tenant -> found.put(tenant.getTenant(), tenant));
+        List<Tenant> all = parts.directory().all();
+        Set<String> others =
+                all.stream()
+                        .filter(tenant -> !found.containsKey(tenant.name()))
+                        .map(Tenant::group)
+                        .collect(Collectors.toSet());
+        Blocking.askAll(
+                        others,
+                        name ->
+                                parts.groups()
+                                        .call(
+                                                name,
+                                                GroupsGrpc.getBackupStatusMethod(),
+                                                request,
+                                                STATUS_TIMEOUT))
+                .values()
+                .forEach(other ->
+                        other.getTenantsList()
+                                .forEach(tenant -> found.putIfAbsent(tenant.getTenant(), tenant)));
+        BackupStatusResponse.Builder response = own.toBuilder().clearTenants();
+        for (Tenant tenant : all) {
+            TenantBackup backup = found.get(tenant.name());
+            if (backup == null) {
                 response.addElsewhere(tenant.name());
             } else {
-                response.addTenants(new HostedTenant(tenant, hosting).backup());
+                response.addTenants(backup);
             }
         }
         return response.build();
@@ -138,98 +164,111 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void requestBackup(RequestBackupRequest request, StreamObserver<BackupMark> observer) {
-        serve(
-                request.getTenant(),
-                new Reply<>(observer),
-                tenant -> {
-                    if (backupTarget.isEmpty()) {
-                        throw NO_TARGET.asRuntimeException();
-                    }
-                    return tenant.changeMark(mark -> {
-                        if (request.getBase() || request.getAcceptChange()) {
-                            // The next segment may be in flight, with a state from before this
-                            // call.
-                            mark.setRequestedBase(mark.getSequence() + 2);
-                        }
-                        if (request.getAcceptChange()) {
-                            mark.setAcceptedBase(mark.getRequestedBase());
-                        }
-                        return mark.setRequests(mark.getRequests() + 1);
-                    });
-                });
+        passOn(request.getTenant(), GroupsGrpc.getRequestBackupMethod(), request, observer);
     }
 
     @Override
     public void describeImport(
             DescribeImportRequest request, StreamObserver<ImportState> observer) {
-        serve(
-                request.getTenant(),
-                new Reply<>(observer),
-                tenant ->
-                        Proposals.proposeNoOp(tenant.group(), tenant.tenant().route())
-                                .thenApply(_ -> importState(tenant.state())));
-    }
-
-    private static ImportState importState(Keyspace state) {
-        return ImportState.newBuilder()
-                .setResidence(state.residence())
-                .setRevision(state.revision())
-                .setEmpty(state.isUnused())
-                .build();
+        passOn(request.getTenant(), GroupsGrpc.getDescribeImportMethod(), request, observer);
     }
 
     @Override
     public void importHistory(ImportRequest request, StreamObserver<ImportState> observer) {
-        serve(
-                request.getTenant(),
-                new Reply<>(observer),
-                tenant -> {
-                    Command step =
-                            tenant.tenant()
-                                    .route()
-                                    .command()
-                                    .setImportStep(request.getStep())
-                                    .build();
-                    return Proposals.propose(tenant.group(), step)
-                            .thenApply(AdminService::importState);
-                });
+        passOn(request.getTenant(), GroupsGrpc.getImportHistoryMethod(), request, observer);
     }
 
-    private static ImportState importState(Outcome outcome) {
-        return switch (outcome) {
-            case Outcome.Applied(var residence, var revision) ->
-                    ImportState.newBuilder()
-                            .setResidence((Residence) residence)
-                            .setRevision(revision)
-                            .build();
-            case Outcome.Refused(var refusal) -> throw new RefusalException(refusal);
-            case Outcome.Unanswered _ -> throw new RefusalException(Refusal.ANSWER_LOST);
-        };
+    /// Serves a call in the group of the tenant that it names.
+    private <Q, A> void passOn(
+            String tenant, MethodDescriptor<Q, A> method, Q request, StreamObserver<A> observer) {
+        change(
+                observer,
+                () ->
+                        parts.groups()
+                                .call(
+                                        parts.directory().named(tenant).group(),
+                                        method,
+                                        request,
+                                        TENANT_TIMEOUT));
     }
 
-    /// Serves a call that proposes commands for a named tenant.
-    private <T> void serve(
-            String name, Reply<T> reply, Function<HostedTenant, CompletableFuture<T>> work) {
-        reply.guard(() -> {
-            StatusRuntimeException outdated = gate.administration();
-            if (outdated != null) {
-                reply.fail(outdated);
-                return;
-            }
-            HostedTenant tenant = directory.named(name);
-            if (!tenant.group().has(FeatureLevel.BACKUPS)) {
-                reply.fail(NOT_UPGRADED);
-                return;
-            }
-            var _ =
-                    work.apply(tenant)
-                            .whenComplete((response, failure) -> {
-                                if (failure == null) {
-                                    reply.ok(response);
-                                } else {
-                                    reply.fail(ErrorMapper.status(failure));
-                                }
-                            });
-        });
+    /// Serves a call that changes something, unless the manifest is too old.
+    private <T> void change(StreamObserver<T> observer, Blocking.Work<T> work) {
+        StatusRuntimeException outdated = gate.administration();
+        if (outdated == null) {
+            Blocking.serve(observer, work);
+        } else {
+            new Reply<>(observer).fail(outdated);
+        }
+    }
+
+    @Override
+    public void createTenant(CreateTenantRequest request, StreamObserver<TenantStatus> observer) {
+        change(observer, () -> parts.tenants().create(request));
+    }
+
+    @Override
+    public void listTenants(
+            ListTenantsRequest request, StreamObserver<ListTenantsResponse> observer) {
+        Blocking.serve(
+                observer,
+                () ->
+                        ListTenantsResponse.newBuilder()
+                                .addAllTenants(parts.listing().list())
+                                .build());
+    }
+
+    @Override
+    public void getTenant(TenantName request, StreamObserver<TenantStatus> observer) {
+        Blocking.serve(observer, () -> parts.listing().show(request.getName()));
+    }
+
+    @Override
+    public void updateTenant(UpdateTenantRequest request, StreamObserver<TenantStatus> observer) {
+        String caller = Tenant.current().name();
+        change(observer, () -> parts.tenants().update(request, caller));
+    }
+
+    @Override
+    public void eraseTenant(TenantName request, StreamObserver<EraseTenantResponse> observer) {
+        String caller = Tenant.current().name();
+        change(observer, () -> parts.tenants().erase(request.getName(), caller));
+    }
+
+    @Override
+    public void moveTenant(MoveTenantRequest request, StreamObserver<TenantStatus> observer) {
+        change(observer, () -> parts.moves().start(request.getName(), request.getTo()));
+    }
+
+    @Override
+    public void cancelMove(TenantName request, StreamObserver<TenantStatus> observer) {
+        change(observer, () -> parts.moves().cancel(request.getName()));
+    }
+
+    @Override
+    public void planBalance(
+            PlanBalanceRequest request, StreamObserver<PlanBalanceResponse> observer) {
+        Blocking.serve(observer, parts.balancer()::plan);
+    }
+
+    @Override
+    public void describeCluster(
+            DescribeClusterRequest request, StreamObserver<ClusterStatus> observer) {
+        Blocking.serve(observer, parts.nodes()::describe);
+    }
+
+    @Override
+    public void addNode(AddNodeRequest request, StreamObserver<NodeStatus> observer) {
+        change(observer, () -> parts.nodes().add(request));
+    }
+
+    @Override
+    public void removeNode(RemoveNodeRequest request, StreamObserver<RemoveNodeResponse> observer) {
+        change(observer, () -> parts.nodes().remove(request.getId()));
+    }
+
+    @Override
+    public void createGroup(CreateGroupRequest request, StreamObserver<GroupStatus> observer) {
+        change(observer, () -> parts.nodes().createGroup(request));
     }
 }

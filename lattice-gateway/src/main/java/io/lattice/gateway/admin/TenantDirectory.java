@@ -2,49 +2,86 @@ package io.lattice.gateway.admin;
 
 import com.google.common.base.Ascii;
 import io.grpc.Status;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.raft.GroupHandle;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the tenants that this node hosts, in whichever of its Raft groups. Thread-safe.
 ///
 /// @param groups returns this node's member of a group, or null if it does not serve that group
+/// @param hasCatalog whether the cluster keeps a catalog of its own, which is backed up like a tenant
 public record TenantDirectory(
-        Supplier<Tenants> tenants, Function<String, @Nullable GroupHandle> groups) {
+        Supplier<Tenants> tenants,
+        Function<String, @Nullable GroupHandle> groups,
+        BooleanSupplier hasCatalog) {
 
     private static final int NAME_CHARS_MAX = 80;
+
+    /// Returns all that is backed up: the tenants by name, and then the catalog.
+    List<Tenant> all() {
+        Tenants now = tenants.get();
+        Tenant model = now.defaultTenant();
+        if (model == null || !hasCatalog.getAsBoolean()) {
+            return now.all();
+        }
+        Tenant catalog =
+                new Tenant(
+                        StandaloneManifest.CATALOG,
+                        new Route(StandaloneManifest.CATALOG_KEYSPACE, 1),
+                        model.leaseTtl(),
+                        model.quota(),
+                        model.service(),
+                        StandaloneManifest.GROUP,
+                        model.meter());
+        return Stream.concat(now.all().stream(), Stream.of(catalog)).toList();
+    }
 
     /// Returns the tenants that this node hosts, sorted by name.
     public List<HostedTenant> hosted() {
         List<HostedTenant> hosted = new ArrayList<>();
-        for (Tenant tenant : tenants.get().all()) {
+        for (Tenant tenant : all()) {
             GroupHandle group = groups.apply(tenant.group());
-            if (group != null) {
+            if (group != null && tenant.route().leadsTo(group.keyspace(tenant.keyspace()))) {
                 hosted.add(new HostedTenant(tenant, group));
             }
         }
         return hosted;
     }
 
-    /// Returns a tenant that this node hosts.
+    /// Returns a tenant of the cluster.
     ///
-    /// @throws io.grpc.StatusRuntimeException if there is no such tenant, or it is on other nodes
-    HostedTenant named(String name) {
-        Tenant tenant = tenants.get().named(name);
+    /// @throws io.grpc.StatusRuntimeException if there is no such tenant
+    Tenant named(String name) {
+        Tenant tenant =
+                name.equals(StandaloneManifest.CATALOG) && all().getLast().name().equals(name)
+                        ? all().getLast()
+                        : tenants.get().named(name);
         if (tenant == null) {
             throw Status.NOT_FOUND
                     .withDescription(
-                            "lattice: found the tenant \"%s\"; allowed one that the configuration or the manifest has"
+                            "lattice: found the tenant \"%s\"; allowed one that `lattice tenant list` shows"
                                     .formatted(Ascii.truncate(name, NAME_CHARS_MAX, "...")))
                     .asRuntimeException();
         }
+        return tenant;
+    }
+
+    /// Returns a tenant that this node hosts.
+    ///
+    /// @throws io.grpc.StatusRuntimeException if there is no such tenant, or it is on other nodes
+    HostedTenant hosted(String name) {
+        Tenant tenant = named(name);
         GroupHandle group = groups.apply(tenant.group());
-        if (group == null) {
+        if (group == null || !tenant.route().leadsTo(group.keyspace(tenant.keyspace()))) {
             throw tenant.elsewhere().asRuntimeException();
         }
         return new HostedTenant(tenant, group);

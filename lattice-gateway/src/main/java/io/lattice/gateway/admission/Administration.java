@@ -6,7 +6,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which clients may call the administrative methods that affect all tenants: membership
-/// changes, MoveLeader, Defragment, Downgrade, and the calls for backups and imports. Immutable.
+/// changes, MoveLeader, Defragment, Downgrade, and Lattice's calls for backups, tenants and
+/// nodes. Immutable.
 ///
 /// @param identities the certificate identities in `admin.identities`. If the set is empty, the
 ///     administrators are the clients of the default tenant, or of a cluster's only tenant. The
@@ -25,11 +26,12 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
                     "etcdserverpb.Cluster/MemberPromote",
                     "etcdserverpb.Maintenance/MoveLeader",
                     "etcdserverpb.Maintenance/Defragment",
-                    "etcdserverpb.Maintenance/Downgrade",
-                    "lattice.admin.v1.Admin/BackupStatus",
-                    "lattice.admin.v1.Admin/RequestBackup",
-                    "lattice.admin.v1.Admin/DescribeImport",
-                    "lattice.admin.v1.Admin/ImportHistory");
+                    "etcdserverpb.Maintenance/Downgrade");
+
+    private static final String ADMIN_SERVICE = "lattice.admin.v1.Admin/";
+
+    /// The only method of that service that concerns just the caller's tenant.
+    private static final String DESCRIBE_HISTORY = ADMIN_SERVICE + "DescribeHistory";
 
     public Administration {
         identities = Set.copyOf(identities);
@@ -37,7 +39,8 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
 
     /// Returns whether a method concerns all tenants.
     static boolean covers(String method) {
-        return METHODS.contains(method);
+        return METHODS.contains(method)
+                || (method.startsWith(ADMIN_SERVICE) && !method.equals(DESCRIBE_HISTORY));
     }
 
     /// Returns whether a certificate with these identities is in `admin.identities`.

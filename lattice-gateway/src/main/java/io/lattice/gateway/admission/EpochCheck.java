@@ -45,7 +45,7 @@ public final class EpochCheck {
     }
 
     /// Returns the error to refuse the call with, or null if its epoch is current or absent.
-    @Nullable StatusRuntimeException refusal(String tenant, Metadata headers) {
+    public @Nullable StatusRuntimeException refusal(String tenant, Metadata headers) {
         String named = headers.get(EPOCH);
         if (named == null) {
             return null;

@@ -22,7 +22,7 @@ public final class FairExecutor {
 
     private final Executor threads;
     private final int threadsMax;
-    private final int laneThreadsMax;
+    private volatile int laneThreadsMax;
     private final int waitingMax;
     private final Map<Integer, Lane> lanes = new ConcurrentHashMap<>();
     // Guarded by this.
@@ -41,6 +41,11 @@ public final class FairExecutor {
         this.threadsMax = threadsMax;
         this.laneThreadsMax = laneThreadsMax;
         this.waitingMax = waitingMax;
+    }
+
+    /// Leaves one thread to the other tenants from now on, because the node has got a second tenant.
+    public void share() {
+        laneThreadsMax = Math.max(1, threadsMax - 1);
     }
 
     /// Returns the executor for the tenant with this keyspace (the tenant's numeric key prefix).

@@ -47,15 +47,27 @@ public record Tenant(
                         "lattice: the tenant \"" + name + "\" is not active");
     }
 
-    /// Returns the status for calls that reach a node that does not host the tenant's Raft group.
-    /// It is UNAVAILABLE, so etcd clients retry on another endpoint.
+    /// Returns the status for a call that no member of the tenant's Raft group has served. It is
+    /// UNAVAILABLE, so etcd clients retry on another endpoint.
     public Status elsewhere() {
         return Status.UNAVAILABLE.withDescription(
                 "lattice: the tenant \""
                         + name
                         + "\" is in group "
                         + group
-                        + ", which this node does not serve");
+                        + ", and this node reaches no member that serves it");
+    }
+
+    /// Returns this tenant as another node has routed it.
+    public Tenant routedTo(String otherGroup, long epoch, long since) {
+        return new Tenant(
+                name,
+                new Route(keyspace(), epoch, since),
+                leaseTtl,
+                quota,
+                service,
+                otherGroup,
+                meter);
     }
 
     /// Returns the tenant's keyspace: the number that prefixes its keys in the store.
@@ -64,7 +76,7 @@ public record Tenant(
     }
 
     /// Returns `context` with this tenant as the current one.
-    Context in(Context context) {
+    public Context in(Context context) {
         return context.withValue(KEY, this);
     }
 }

@@ -259,9 +259,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
             if (tenant == null) {
                 return denied(admitted.name());
             }
-            return tenant.group().equals(admitted.group())
-                    ? refusal(call, tenant, now)
-                    : admitted.elsewhere();
+            return refusal(call, tenant, now);
         };
     }
 

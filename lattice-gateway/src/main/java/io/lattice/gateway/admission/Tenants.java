@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Indexes the tenants of one manifest (the control plane's description of the tenants) and
@@ -17,7 +18,7 @@ public final class Tenants {
     private final Map<String, Map<String, Tenant>> byIdentity = new HashMap<>();
     private final Map<String, Tenant> byServerName = new HashMap<>();
     private final Map<Integer, Tenant> byKeyspace = new HashMap<>();
-    private final Map<String, Integer> countByGroup = new HashMap<>();
+    private final Map<String, List<Tenant>> byGroup;
     private final @Nullable Tenant defaultTenant;
 
     /// Indexes the tenants of a manifest.
@@ -36,14 +37,17 @@ public final class Tenants {
                     Tenant tenant =
                             new Tenant(
                                     name,
-                                    new Route(entry.keyspace(), entry.routingEpoch()),
+                                    new Route(
+                                            entry.keyspace(),
+                                            entry.routingEpoch(),
+                                            entry.stay().since()),
                                     entry.leaseTtl(),
                                     entry.quota(),
                                     entry.service(),
                                     entry.group(),
                                     meter(name, entry, before));
                     byName.put(name, tenant);
-                    countByGroup.merge(tenant.group(), 1, Integer::sum);
+
                     byKeyspace.put(tenant.keyspace(), tenant);
                     for (String identity : entry.access().identities()) {
                         byIdentity
@@ -55,6 +59,11 @@ public final class Tenants {
                     }
                 });
         this.defaultTenant = byName.get(defaultTenant);
+        this.byGroup =
+                byName.values().stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        Tenant::group, Collectors.toUnmodifiableList()));
     }
 
     private static TenantMeter meter(String name, Manifest.Tenant entry, @Nullable Tenants before) {
@@ -69,16 +78,16 @@ public final class Tenants {
 
     /// Returns the tenants of a Raft group, sorted by name.
     public List<Tenant> of(String group) {
-        return byName.values().stream().filter(tenant -> tenant.group().equals(group)).toList();
+        return byGroup.getOrDefault(group, List.of());
     }
 
     /// Returns whether a group holds more than one tenant.
     public boolean isShared(String group) {
-        return countByGroup.getOrDefault(group, 0) > 1;
+        return of(group).size() > 1;
     }
 
     /// Returns how many tenants there are.
-    int count() {
+    public int count() {
         return byName.size();
     }
 

@@ -61,6 +61,10 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                     "lattice.admin.v1.Admin/DescribeHistory",
                     "lattice.admin.v1.Admin/BackupStatus",
                     "lattice.admin.v1.Admin/DescribeImport",
+                    "lattice.admin.v1.Admin/ListTenants",
+                    "lattice.admin.v1.Admin/GetTenant",
+                    "lattice.admin.v1.Admin/PlanBalance",
+                    "lattice.admin.v1.Admin/DescribeCluster",
                     "grpc.health.v1.Health/Check",
                     "grpc.health.v1.Health/Watch");
 
@@ -80,6 +84,11 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     public static UserNote userNote() {
         UserNote note = NOTE.get();
         return note == null ? _ -> {} : note;
+    }
+
+    /// Returns a context in which authentication reports the user to the given callback.
+    public static Context noting(UserNote note) {
+        return Context.current().withValue(NOTE, note);
     }
 
     /// Resolves the tenant that a call belongs to.
@@ -144,7 +153,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     /// Starts the call in a context through which authentication reports the user to the entry.
     private static <Q, R> ServerCall.Listener<Q> start(
             Entry entry, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        Context noting = Context.current().withValue(NOTE, name -> entry.user = name);
+        Context noting = noting(name -> entry.user = name);
         Context outer = noting.attach();
         try {
             return next.startCall(call, headers);

@@ -36,7 +36,15 @@ public final class AuditedFields {
                     "start_revision",
                     "tenant",
                     "source",
-                    "bump");
+                    "bump",
+                    "group",
+                    "to",
+                    "id",
+                    "nodes",
+                    "raft_address",
+                    "active",
+                    "certificates",
+                    "server_names");
     private static final int FIELDS_MAX = 32;
     private static final int DEPTH_MAX = 4;
     private static final int KEY_BYTES_MAX = 256;

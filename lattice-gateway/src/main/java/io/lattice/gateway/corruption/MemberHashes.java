@@ -79,7 +79,8 @@ final class MemberHashes implements DataHasher {
             HashRequest request,
             DataHash.Hashed hashed,
             long compacted,
-            boolean arriving,
+            long since,
+            boolean changing,
             long nanos) {}
 
     /// Marks this node as serving clients, so that other members count its hashes.
@@ -124,8 +125,8 @@ final class MemberHashes implements DataHasher {
             boolean isThere =
                     revision <= view.revision(keyspace)
                             && revision >= view.compactRevision(keyspace);
-            // Members that import a revision in parts may have different parts of it.
-            if (view.keyspaces().get(keyspace).isArriving()
+            // Members that import or erase a keyspace in steps may be at different steps.
+            if (!view.keyspaces().get(keyspace).isServing()
                     || (!isThere && !(part instanceof DataPart.Users))) {
                 return UNKNOWN;
             }
@@ -138,6 +139,7 @@ final class MemberHashes implements DataHasher {
                     .setHash(hash.getAsInt())
                     .setCompactRevision(view.compactRevision(keyspace))
                     .setWithheld(!served)
+                    .setSince(view.keyspaces().get(keyspace).residence().getSince())
                     .build();
         } catch (StoreUnavailableException e) {
             LOG.debug("data is not hashed while a snapshot is being installed", e);
@@ -203,7 +205,8 @@ final class MemberHashes implements DataHasher {
         for (var question : asked.entrySet()) {
             HashReply reply = await(question.getKey(), question.getValue(), now + ANSWER_NANOS);
             if (reply.getKnown()
-                    && !own.arriving
+                    && !own.changing
+                    && reply.getSince() == own.since
                     && reply.getCompactRevision() == own.compacted
                     && !(servedOnly && reply.getWithheld())) {
                 hashes.put(question.getKey(), reply.getHash());
@@ -247,7 +250,8 @@ final class MemberHashes implements DataHasher {
                     request.build(),
                     hashed,
                     view.compactRevision(keyspace),
-                    view.keyspaces().get(keyspace).isArriving(),
+                    view.keyspaces().get(keyspace).residence().getSince(),
+                    !view.keyspaces().get(keyspace).isServing(),
                     System.nanoTime() - began);
         }
     }

@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /// Lists the descriptors of the client port's gRPC services, including those that respond with
 /// Unimplemented. The JSON gateway derives its HTTP paths from them.
 public final class EtcdServices {
-    /// etcd's API, which the JSON gateway serves too.
-    static final List<ServiceDescriptor> API =
+    /// etcd's API and Lattice's own service. They belong to a tenant, and the JSON gateway serves them too.
+    public static final List<ServiceDescriptor> API =
             List.of(
                     KVGrpc.getServiceDescriptor(),
                     WatchGrpc.getServiceDescriptor(),
@@ -27,17 +27,13 @@ public final class EtcdServices {
                     MaintenanceGrpc.getServiceDescriptor(),
                     AuthGrpc.getServiceDescriptor(),
                     LockGrpc.getServiceDescriptor(),
-                    ElectionGrpc.getServiceDescriptor());
+                    ElectionGrpc.getServiceDescriptor(),
+                    AdminGrpc.getServiceDescriptor());
 
     /// etcd's API, gRPC's health service and Lattice's own service. Call metrics are recorded for
     /// these services.
     public static final List<ServiceDescriptor> DESCRIPTORS =
-            Stream.concat(
-                            API.stream(),
-                            Stream.of(
-                                    HealthGrpc.getServiceDescriptor(),
-                                    AdminGrpc.getServiceDescriptor()))
-                    .toList();
+            Stream.concat(API.stream(), Stream.of(HealthGrpc.getServiceDescriptor())).toList();
 
     private EtcdServices() {}
 }

@@ -114,6 +114,14 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                         });
     }
 
+    /// Returns a method of this service with the marshaller that also accepts a [LongMessage].
+    public static <Q, A> MethodDescriptor<Q, A> onTheWire(MethodDescriptor<Q, A> method) {
+        return method.toBuilder(
+                        method.getRequestMarshaller(),
+                        LongMessage.marshaller(method.getResponseMarshaller()))
+                .build();
+    }
+
     /// A service method that controls the transport stream of its call.
     @FunctionalInterface
     private interface Reading<Q, A> {
@@ -127,10 +135,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             MethodDescriptor<Q, A> method, Reading<Q, A> service) {
         boolean unary = method.getType() == MethodDescriptor.MethodType.UNARY;
         return ServerMethodDefinition.create(
-                method.toBuilder(
-                                method.getRequestMarshaller(),
-                                LongMessage.marshaller(method.getResponseMarshaller()))
-                        .build(),
+                onTheWire(method),
                 (call, metadata) -> {
                     Supplier<StreamControl> control =
                             call.getAttributes().get(StreamControl.OF_CALL);

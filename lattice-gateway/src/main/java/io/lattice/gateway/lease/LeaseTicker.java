@@ -153,7 +153,7 @@ public final class LeaseTicker implements AutoCloseable {
         public void failed(ProposalFailure failure) {
             LOG.debug("a lease tick was not applied: {}", failure);
             switch (failure) {
-                case TOO_MANY_REQUESTS, STOPPED -> meter.refused();
+                case TOO_MANY_REQUESTS, FENCED, STOPPED -> meter.refused();
                 case TIMED_OUT, LEADER_LOST, NOT_ON_ALL_VOTERS -> meter.lost();
             }
         }

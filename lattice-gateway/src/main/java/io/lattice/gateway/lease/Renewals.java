@@ -5,6 +5,7 @@ import io.lattice.proto.command.LeaseRenewed;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
+import io.lattice.statemachine.txn.Refusal;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -60,8 +61,8 @@ public final class Renewals {
     /// Sends a batch of lease renewals to be replicated.
     @FunctionalInterface
     interface Sender {
-        /// Sends a batch. The completion is called exactly once, and its outcome is never a
-        /// refusal.
+        /// Sends a batch. The completion is called exactly once, and only the fence can refuse the
+        /// batch.
         void send(LeaseRenew renew, Proposer.Completion completion);
     }
 
@@ -244,6 +245,8 @@ public final class Renewals {
         public void done(Outcome outcome) {
             if (outcome instanceof Outcome.Applied(LeaseRenewed renewed, _)) {
                 run(() -> answer(renewed));
+            } else if (outcome.equals(new Outcome.Refused(Refusal.FENCED))) {
+                failed(ProposalFailure.FENCED);
             } else {
                 throw new IllegalStateException("a renewal can't come to " + outcome);
             }

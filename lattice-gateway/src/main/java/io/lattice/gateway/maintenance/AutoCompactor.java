@@ -71,7 +71,8 @@ public final class AutoCompactor {
     private @Nullable History follow(Tenant tenant) {
         CompactionPolicy policy = tenant.service().compaction();
         History known = histories.get(tenant.keyspace());
-        if (known != null && known.policy.equals(policy)) {
+        // After a move or an erasure, the revisions that the schedule remembers mean nothing.
+        if (known != null && known.policy.equals(policy) && known.since == tenant.route().since()) {
             return known;
         }
         CompactionSchedule schedule = CompactionSchedule.of(policy, clock.getAsLong());
@@ -79,7 +80,7 @@ public final class AutoCompactor {
             histories.remove(tenant.keyspace());
             return null;
         }
-        History fresh = new History(policy, schedule);
+        History fresh = new History(policy, tenant.route().since(), schedule);
         histories.put(tenant.keyspace(), fresh);
         return fresh;
     }
@@ -101,7 +102,7 @@ public final class AutoCompactor {
         }
         long now = clock.getAsLong();
         boolean free =
-                leads && history.attempt == null && !group.keyspace(tenant.keyspace()).isArriving();
+                leads && history.attempt == null && group.keyspace(tenant.keyspace()).isServing();
         long due = history.schedule.poll(now, revision, compacted, free);
         if (due == CompactionSchedule.NOTHING) {
             return;
@@ -162,11 +163,13 @@ public final class AutoCompactor {
     /// The auto-compaction state of one tenant. Owned by the polling thread.
     private static final class History {
         private final CompactionPolicy policy;
+        private final long since;
         private final CompactionSchedule schedule;
         private @Nullable Attempt attempt;
 
-        History(CompactionPolicy policy, CompactionSchedule schedule) {
+        History(CompactionPolicy policy, long since, CompactionSchedule schedule) {
             this.policy = policy;
+            this.since = since;
             this.schedule = schedule;
         }
     }

@@ -67,7 +67,7 @@ public final class HoldKeeper {
     public void poll() {
         for (Tenant tenant : tenants.get()) {
             Keyspace state = group.keyspace(tenant.keyspace());
-            if (!state.holdsCompactedHistory()) {
+            if (!state.backupHoldsHistory()) {
                 holds.remove(state.id());
                 continue;
             }

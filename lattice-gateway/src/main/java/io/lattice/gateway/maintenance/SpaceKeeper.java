@@ -103,7 +103,11 @@ public final class SpaceKeeper implements AutoCloseable {
                 if (tenant.quota().storedBytes() == 0) {
                     spaces.remove(tenant.keyspace());
                 } else {
-                    Space space = spaces.computeIfAbsent(tenant.keyspace(), _ -> new Space(tenant));
+                    Space space = spaces.get(tenant.keyspace());
+                    if (space == null || space.tenant.route().since() != tenant.route().since()) {
+                        space = new Space(tenant);
+                        spaces.put(tenant.keyspace(), space);
+                    }
                     space.follow(tenant);
                     poll(store, space);
                 }
@@ -199,7 +203,7 @@ public final class SpaceKeeper implements AutoCloseable {
 
     /// Returns whether a tenant stores more than its quota, garbage included. May be called from
     /// any thread.
-    boolean isOver(int keyspace) {
+    public boolean isOver(int keyspace) {
         Space space = spaces.get(keyspace);
         return space != null && space.over;
     }

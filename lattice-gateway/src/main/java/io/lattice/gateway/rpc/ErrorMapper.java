@@ -50,6 +50,7 @@ public final class ErrorMapper {
                                     + " \"sync\"");
             case TOO_MANY_REQUESTS ->
                     Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
+            case FENCED -> status(Refusal.FENCED);
             case STOPPED -> Status.UNAVAILABLE.withDescription("etcdserver: server stopped");
         };
     }

@@ -124,7 +124,7 @@ public final class ResponseMemory {
         }
 
         /// Counts bytes without a claim, or releases them if the number is negative.
-        void count(long bytes) {
+        public void count(long bytes) {
             share.add(bytes);
             if (bytes < 0 && anyWaiting) {
                 grant();
@@ -139,7 +139,7 @@ public final class ResponseMemory {
 
         /// Returns the status that refuses a further response if the tenant [exceeds][#exceeds] its
         /// share, or else null.
-        @Nullable Status refusalBeyond(double factor, long bytes) {
+        public @Nullable Status refusalBeyond(double factor, long bytes) {
             long used = share.used();
             return used > factor * share.max() ? share.refusalOf(used + bytes) : null;
         }

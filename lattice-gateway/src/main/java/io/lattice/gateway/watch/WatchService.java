@@ -85,11 +85,7 @@ public final class WatchService implements BindableService {
 
     @Override
     public ServerServiceDefinition bindService() {
-        MethodDescriptor<WatchRequest, WatchFrame> method =
-                WatchGrpc.getWatchMethod().toBuilder(
-                                WatchGrpc.getWatchMethod().getRequestMarshaller(),
-                                new WatchFrame.FrameMarshaller())
-                        .build();
+        MethodDescriptor<WatchRequest, WatchFrame> method = onTheWire();
         ServerCallHandler<WatchRequest, WatchFrame> handler =
                 (call, metadata) -> {
                     boolean packs =
@@ -108,6 +104,14 @@ public final class WatchService implements BindableService {
                                 .addMethod(method)
                                 .build())
                 .addMethod(method, handler)
+                .build();
+    }
+
+    /// Returns the service's only method, with the marshaller of encoded responses.
+    public static MethodDescriptor<WatchRequest, WatchFrame> onTheWire() {
+        return WatchGrpc.getWatchMethod().toBuilder(
+                        WatchGrpc.getWatchMethod().getRequestMarshaller(),
+                        new WatchFrame.FrameMarshaller())
                 .build();
     }
 

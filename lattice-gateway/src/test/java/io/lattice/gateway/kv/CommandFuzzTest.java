@@ -90,6 +90,7 @@ class CommandFuzzTest {
                         default -> true;
                     };
             case BACKUP_MARK,
+                    RESIDENCE_STEP,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
                     RAISE_LEVEL,

@@ -1,5 +1,6 @@
 package io.lattice.it.cluster;
 
+import ch.qos.logback.core.Layout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,11 +18,13 @@ import org.jspecify.annotations.Nullable;
 /// @param wallClock the adjustable wall clock, or null for the machine's
 /// @param placed whether group membership comes from a control plane's manifest instead of the
 ///     configuration files
+/// @param founders how many of the nodes form the first group, or 0 for all. The others join by `cluster.join`
 public record LatticeKind(
         String extra,
         @Nullable DiskFaults diskFaults,
         @Nullable WallClock wallClock,
-        boolean placed)
+        boolean placed,
+        int founders)
         implements ServerKind {
     /// The minimum cost. Clients wait 2 s for their first response, which several hashes at the
     /// usual cost would use up while other tests run.
@@ -40,17 +43,17 @@ public record LatticeKind(
 
     /// Uses extra configuration and no disk faults.
     public LatticeKind(String extra) {
-        this(extra, null, null, false);
+        this(extra, null, null, false, 0);
     }
 
     /// Uses extra configuration and optional disk faults.
     public LatticeKind(String extra, @Nullable DiskFaults diskFaults) {
-        this(extra, diskFaults, null, false);
+        this(extra, diskFaults, null, false, 0);
     }
 
     /// Uses nodes whose wall clocks can be shifted.
     public LatticeKind(WallClock wallClock) {
-        this("", null, wallClock, false);
+        this("", null, wallClock, false, 0);
     }
 
     /// Returns a kind whose group membership comes from a control plane's manifest.
@@ -61,7 +64,12 @@ public record LatticeKind(
     /// Returns a kind with optional disk faults whose group membership comes from a control plane's
     /// manifest.
     public static LatticeKind placed(String extra, @Nullable DiskFaults diskFaults) {
-        return new LatticeKind(extra, diskFaults, null, true);
+        return new LatticeKind(extra, diskFaults, null, true, 0);
+    }
+
+    /// Returns a kind whose first nodes form the first group. The others wait for `lattice node add`.
+    public static LatticeKind growing(int founders, String extra) {
+        return new LatticeKind(extra, null, null, false, founders);
     }
 
     @Override
@@ -81,9 +89,9 @@ public record LatticeKind(
                         ? ""
                         : """
                         raft_address = "%s:%d"
-                        peers = %s
+                        %s
                         """
-                                .formatted(node.host(), node.raftPort(), peers(layout));
+                                .formatted(node.host(), node.raftPort(), peers(node, layout));
         return """
         [cluster]
         name = "%s"
@@ -124,7 +132,7 @@ public record LatticeKind(
                         node.host(),
                         node.clientPort(),
                         security(layout),
-                        layout.nodes().size() / 2 + 1,
+                        firstGroup(layout).size() / 2 + 1,
                         node.directory().resolve("data"),
                         node.directory().resolve("wal"),
                         BCRYPT_COST,
@@ -133,10 +141,21 @@ public record LatticeKind(
                         extra);
     }
 
-    private static String peers(Layout layout) {
-        return layout.nodes().stream()
-                .map(peer -> "\"%s=%s:%d\"".formatted(peer.name(), peer.host(), peer.raftPort()))
-                .collect(Collectors.joining(", ", "[", "]"));
+    private List<NodeSpec> firstGroup(Layout layout) {
+        return founders == 0 ? layout.nodes() : layout.nodes().subList(0, founders);
+    }
+
+    private String peers(NodeSpec node, Layout layout) {
+        List<NodeSpec> first = firstGroup(layout);
+        boolean joins = founders > 0 && !first.contains(node);
+        return first.stream()
+                .map(peer ->
+                        "\"%s%s:%d\""
+                                .formatted(
+                                        joins ? "" : peer.name() + "=",
+                                        peer.host(),
+                                        peer.raftPort()))
+                .collect(Collectors.joining(", ", joins ? "join = [" : "peers = [", "]"));
     }
 
     private static String security(Layout layout) {

@@ -331,7 +331,8 @@ class ContinuousBackupTest {
     void timesThatAJumpOfTheClockHasHiddenAreRefusedAfterwards() throws IOException {
         Path folder = CLUSTERS.directory("jumped-backup");
         WallClock clock = WallClock.create(CLUSTERS.directory("clock"));
-        LatticeKind kind = new LatticeKind(BackedUpNode.sections(folder, ""), null, clock, false);
+        LatticeKind kind =
+                new LatticeKind(BackedUpNode.sections(folder, ""), null, clock, false, 0);
         BackedUpNode node = new BackedUpNode(CLUSTERS.plain("jumped", kind, 1));
         NodeSpec spec = node.cluster().node(0);
         // The node lives in the past, so that the commands' real clock has caught up with its jump.

@@ -20,6 +20,7 @@ import io.lattice.it.differential.Store;
 import io.lattice.it.differential.StoreReply;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,6 +67,36 @@ class TenantDifferentialTest {
 
         assertThat(acme.join().requests()).isGreaterThan(SEQUENCES * 5L);
         assertThat(standard.join().requests()).isGreaterThan(SEQUENCES * 5L);
+    }
+
+    /// Two of the three nodes relay the requests at any time, and the tenant keeps moving.
+    @Test
+    void aTenantThatIsRelayedAndMovedIsStillAnEtcd() {
+        GrownCluster grown = GrownCluster.start(CLUSTERS, "moving", 1, 3, "");
+        grown.createGroup("g2", 1);
+        grown.createTenant("moving", "g1");
+        AtomicBoolean enough = new AtomicBoolean();
+        CompletableFuture<Integer> moves =
+                CompletableFuture.supplyAsync(
+                        () -> {
+                            int count = 0;
+                            while (!enough.get() || count < 2) {
+                                grown.move("moving", count++ % 2 == 0 ? "g2" : "g1");
+                            }
+                            return count;
+                        },
+                        Thread::startVirtualThread);
+
+        try {
+            assertThat(
+                            run(grown.cluster(), "moving", new RandomRequests(), SEQUENCES / 3)
+                                    .requests())
+                    .isGreaterThan(SEQUENCES);
+        } finally {
+            enough.set(true);
+        }
+
+        assertThat(moves.join()).isGreaterThan(1);
     }
 
     private static Coverage run(

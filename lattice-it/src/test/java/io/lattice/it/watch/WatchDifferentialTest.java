@@ -9,6 +9,7 @@ import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.tenant.GrownCluster;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
@@ -85,18 +86,27 @@ class WatchDifferentialTest {
     @Test
     @Tag("faults")
     void watchersOfOneNodeAreToldWhatEtcdTells() {
-        run(1);
+        run(CLUSTERS.plain("lattice-1", new CombinedNodes(new LatticeKind()), 1));
     }
 
     @Test
     @Tag("faults")
     void watchersOfThreeNodesAreToldWhatEtcdTells() {
-        run(3);
+        run(CLUSTERS.plain("lattice-3", new CombinedNodes(new LatticeKind()), 3));
     }
 
-    private void run(int nodes) {
+    /// The second node is in no group, so it relays its streams to the first.
+    @Test
+    @Tag("faults")
+    void watchersOfARelayingNodeAreToldWhatEtcdTells() {
+        run(GrownCluster.start(CLUSTERS, "lattice-2", 1, 2, "").cluster());
+    }
+
+    private void run(TestCluster cluster) {
+        lattice = cluster;
+        int nodes = cluster.size();
         etcd = CLUSTERS.plain("etcd-" + nodes, new EtcdKind(false), 1);
-        lattice = CLUSTERS.plain("lattice-" + nodes, new CombinedNodes(new LatticeKind()), nodes);
+
         Long given = Long.getLong("lattice.seed");
         long seed = given != null ? given : ThreadLocalRandom.current().nextLong(1L << 32);
         System.out.printf("watches, %d nodes: -Dlattice.seed=%d%n", nodes, seed);

@@ -9,6 +9,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.RelayGrpc;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -51,7 +53,11 @@ import org.jspecify.annotations.Nullable;
 ///   ([StoredVotes]).
 final class PeerGuard implements ServerInterceptor {
     private static final Set<String> SERVED =
-            Set.of(RaftServerProtocolServiceGrpc.SERVICE_NAME, PeerWire.SERVICE);
+            Set.of(
+                    RaftServerProtocolServiceGrpc.SERVICE_NAME,
+                    PeerWire.SERVICE,
+                    RelayGrpc.SERVICE_NAME,
+                    GroupsGrpc.SERVICE_NAME);
     private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
 
     private final ByteString self;

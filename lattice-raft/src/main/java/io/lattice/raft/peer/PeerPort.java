@@ -1,6 +1,7 @@
 package io.lattice.raft.peer;
 
 import com.google.protobuf.ByteString;
+import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
@@ -29,16 +30,25 @@ import org.jspecify.annotations.Nullable;
 /// @param moreBinds additional addresses to listen on
 /// @param tls the server's TLS context; null for plain text
 /// @param groups maps a group's 16-byte id to the handler of its requests
+/// @param services finds the methods of the services that other modules offer to nodes
 public record PeerPort(
         List<InetSocketAddress> moreBinds,
         @Nullable PeerServerTls tls,
         PeerGuard guard,
-        Function<ByteString, PeerServer.Handler> groups)
+        Function<ByteString, PeerServer.Handler> groups,
+        HandlerRegistry services)
         implements GrpcServices.Customizer {
     private static final Aside ASIDE = new Aside();
 
     /// The timeout for the TLS handshake and the start of HTTP/2.
     private static final int HANDSHAKE_SECONDS = 10;
+
+    /// How often a relaying node may ping.
+    private static final int PING_PAUSE_SECONDS_MIN = 5;
+
+    /// A silent connection is pinged after this time, and closed after as long again. That ends the
+    /// streams which a vanished node has relayed.
+    private static final int SILENCE_SECONDS = 60;
 
     /// Creates the customizer of one node's Raft port.
     ///
@@ -52,7 +62,8 @@ public record PeerPort(
             @Nullable PeerTls tls,
             Predicate<UUID> isOpen,
             StoredVotes votes,
-            Function<ByteString, PeerServer.Handler> groups) {
+            Function<ByteString, PeerServer.Handler> groups,
+            HandlerRegistry services) {
         this(
                 moreBinds,
                 tls == null || tls.port() == null ? null : new PeerServerTls(tls.port()),
@@ -61,7 +72,8 @@ public record PeerPort(
                         tls != null && tls.port() != null && tls.serversOnly(),
                         isOpen,
                         votes),
-                groups);
+                groups,
+                services);
     }
 
     @Override
@@ -77,6 +89,11 @@ public record PeerPort(
         new CountedListeners(count).installOnSharedLoops(builder);
         return builder.protocolNegotiator(new PeerConnections(tls))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveTime(PING_PAUSE_SECONDS_MIN, TimeUnit.SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(SILENCE_SECONDS, TimeUnit.SECONDS)
+                .fallbackHandlerRegistry(services)
                 .directExecutor()
                 .callExecutor(ASIDE)
                 .intercept(guard)

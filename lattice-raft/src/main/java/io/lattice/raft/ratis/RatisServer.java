@@ -1,6 +1,7 @@
 package io.lattice.raft.ratis;
 
 import com.google.protobuf.ByteString;
+import io.grpc.HandlerRegistry;
 import io.lattice.raft.internals.RatisInternals;
 import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.peer.PeerPort;
@@ -89,6 +90,9 @@ public final class RatisServer {
         /// Returns the sender that reaches the groups' members by Raft identity, over Lattice's own
         /// peer channel.
         PeerSender members();
+
+        /// Returns the registry of the further services on the Raft port.
+        HandlerRegistry furtherServices();
     }
 
     /// Builds the server without starting it.
@@ -134,7 +138,8 @@ public final class RatisServer {
                         tls,
                         groups::isOpen,
                         votes,
-                        groups::services));
+                        groups::services,
+                        groups.furtherServices()));
         RaftProperties properties = RatisProperties.of(settings, walDirectory);
         // Ratis would immediately open every group on disk, without the founding members, which a
         // log may lack. Lattice opens the groups one by one, so Ratis gets the real directory only

@@ -142,6 +142,7 @@ public final class AllVotersAck {
         return switch (command.getOperationCase()) {
             case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, IMPORT_STEP -> true;
             case AUTH -> !command.getAuth().hasLogin();
+            case RESIDENCE_STEP -> command.getResidenceStep().hasCopy();
             case LEASE_RENEW,
                     ALARM,
                     BACKUP_MARK,

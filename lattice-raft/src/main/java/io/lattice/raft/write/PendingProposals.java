@@ -1,5 +1,6 @@
 package io.lattice.raft.write;
 
+import io.lattice.proto.command.Command;
 import io.lattice.proto.command.Proposal;
 import io.lattice.raft.write.CommandQueue.Pending;
 import java.util.ArrayList;
@@ -67,7 +68,12 @@ final class PendingProposals {
     /// Returns whether something outside the cluster relies on a command, so that a power cut must
     /// not take it back.
     private static boolean needsSync(Pending pending) {
-        return pending.command().hasBackupMark() || pending.command().hasImportStep();
+        Command command = pending.command();
+        return command.hasBackupMark()
+                || command.hasImportStep()
+                || command.hasResidenceStep()
+                // The cluster's own catalog has the only negative keyspace.
+                || command.getKeyspace() < 0;
     }
 
     /// Unregisters a proposal and requeues its commands ahead of those that arrived later.

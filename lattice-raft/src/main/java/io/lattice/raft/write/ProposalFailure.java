@@ -11,6 +11,9 @@ public enum ProposalFailure {
     NOT_ON_ALL_VOTERS,
     /// Too many requests are already waiting. The request was definitely not applied.
     TOO_MANY_REQUESTS,
+
+    /// The group has refused a renewal of leases, because their tenant is moving or has left.
+    FENCED,
     /// This node is stopping. The request was definitely not applied, unless it had already been
     /// submitted or forwarded.
     STOPPED

@@ -52,6 +52,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
 
     private static String voters(LatticeConfig config) {
         return config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR
+                        || !config.cluster().join().isEmpty()
                 ? "placed by the manifest"
                 : config.cluster().peers().size() + " voter(s)";
     }

@@ -92,7 +92,7 @@ final class CpApplyCommand implements Callable<Integer> {
         List<Problem> problems =
                 ManifestDocuments.parse(reading.values())
                                 instanceof ManifestDocuments.Outcome.Good(ManifestDocuments before)
-                        ? ManifestSteps.problems(before, documents)
+                        ? ManifestSteps.problemsOfEdit(before, documents)
                         : List.of();
         if (!problems.isEmpty()) {
             return CpFiles.report(problems, spec.commandLine().getErr());

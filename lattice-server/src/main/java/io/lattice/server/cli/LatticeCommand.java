@@ -1,8 +1,10 @@
 package io.lattice.server.cli;
 
 import io.lattice.server.backup.commands.BackupCommands;
+import io.lattice.server.tenants.TenantCommands;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +36,8 @@ final class LatticeCommand implements Runnable {
     /// Builds the picocli parser with all subcommands.
     static CommandLine commandLine(
             PrintWriter out, PrintWriter err, Map<String, String> environment, NodeRunner runner) {
-        List<CommandLine> backups = BackupCommands.all(environment);
+        List<CommandLine> clients = new ArrayList<>(TenantCommands.all(environment));
+        clients.addAll(BackupCommands.all(environment));
         CommandLine lattice =
                 new CommandLine(new LatticeCommand())
                         .addSubcommand(new StartCommand(environment, runner))
@@ -51,7 +54,7 @@ final class LatticeCommand implements Runnable {
                                 new CommandLine(new SnapshotCommand())
                                         .addSubcommand(new SnapshotStatusCommand())
                                         .addSubcommand(new SnapshotRestoreCommand()));
-        backups.forEach(lattice::addSubcommand);
+        clients.forEach(lattice::addSubcommand);
         return lattice.addSubcommand(new MigrateCommand())
                 .addSubcommand(new ResizeCommand())
                 .addSubcommand(new VersionCommand())
@@ -62,7 +65,7 @@ final class LatticeCommand implements Runnable {
                 .setErr(err)
                 .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
                 .setExecutionStrategy(parsed -> {
-                    if (!Collections.disjoint(backups, parsed.asCommandLineList())) {
+                    if (!Collections.disjoint(clients, parsed.asCommandLineList())) {
                         Logging.errorsOnly();
                     }
                     return new CommandLine.RunLast().execute(parsed);

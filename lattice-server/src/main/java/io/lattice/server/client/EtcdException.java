@@ -31,6 +31,11 @@ public final class EtcdException extends IOException {
                 || text.contains("exceeds maximum size");
     }
 
+    /// Returns the cluster's own words, without the endpoints and the code.
+    public String reason() {
+        return String.valueOf(status.getDescription()).replaceFirst("^lattice: ", "");
+    }
+
     public boolean hasCode(Status.Code code) {
         return status.getCode() == code;
     }

@@ -1,5 +1,6 @@
 package io.lattice.server.config;
 
+import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
 import io.lattice.gateway.security.SignMethod;
@@ -61,8 +62,9 @@ final class ConfigAssembler {
         GrpcListener grpc = grpc(tls.listener());
         ControlPlane controlPlane = controlPlane(grpc);
         boolean placed = controlPlane.mode() == ControlPlaneMode.CLUSTOR;
-        Cluster cluster = cluster(grpc, placed);
-        Storage storage = storage(placed ? 0 : cluster.majority());
+        boolean joins = settings.has(PlacementKeys.CLUSTER_JOIN);
+        Cluster cluster = cluster(grpc, placed || joins);
+        Storage storage = storage(placed || joins ? 0 : cluster.majority());
         Tenants tenants = new TenantAssembler(settings).assemble();
         if (placed) {
             manifestsPart();
@@ -81,7 +83,8 @@ final class ConfigAssembler {
                                 settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_FILE_BYTES),
                                 settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_FILES)),
                         settings.getOrDefault(ConfigKeys.TELEMETRY_SLOW_REQUEST),
-                        auditLog());
+                        auditLog(),
+                        settings.getOrDefault(PlacementKeys.TENANT_SERIES));
         Tuning tuning = tuning();
 
         for (ConfigRules.Violation violation :
@@ -165,7 +168,7 @@ final class ConfigAssembler {
 
     /// Builds the `cluster` section.
     ///
-    /// @param placed whether a control plane's manifest assigns the nodes to groups
+    /// @param placed whether the manifest assigns this node to its groups, and not `cluster.peers`
     private Cluster cluster(GrpcListener grpc, boolean placed) {
         @Nullable List<Peer> givenPeers = settings.get(ConfigKeys.CLUSTER_PEERS);
         boolean alone = !placed && (givenPeers == null || givenPeers.isEmpty());
@@ -189,6 +192,7 @@ final class ConfigAssembler {
                 orElse(settings.get(ConfigKeys.CLUSTER_MORE_RAFT_BINDS), List.of()),
                 raftAddress,
                 peers,
+                orElse(settings.get(PlacementKeys.CLUSTER_JOIN), List.of()),
                 settings.getOrDefault(ConfigKeys.CLUSTER_INITIAL_STATE),
                 urls == null || urls.isEmpty() ? List.of(clientUrl(grpc, raftAddress)) : urls,
                 givenId != null,
@@ -300,7 +304,8 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.ADMIN_DRAIN_TIMEOUT),
                         settings.getOrDefault(ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT),
                         settings.getOrDefault(ConfigKeys.ADMIN_STRICT_RECONFIG_CHECK),
-                        orElse(settings.get(ConfigKeys.ADMIN_IDENTITIES), List.of())),
+                        orElse(settings.get(ConfigKeys.ADMIN_IDENTITIES), List.of()),
+                        settings.getOrDefault(PlacementKeys.AUTOMATIC)),
                 new Auth(
                         settings.getOrDefault(ConfigKeys.AUTH_TOKEN),
                         settings.getOrDefault(ConfigKeys.AUTH_TOKEN_TTL),

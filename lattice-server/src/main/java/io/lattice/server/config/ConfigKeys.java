@@ -427,8 +427,8 @@ final class ConfigKeys {
     static final ConfigKey<List<String>> ADMIN_IDENTITIES =
             ConfigKey.optional("admin.identities", ValueType.someOf(IDENTITY));
 
-    /// All keys: those above in the order of the reference file, then [BackupKeys], then those of each
-    /// [Limit].
+    /// All keys: those above in the order of the reference file, then [BackupKeys],
+    /// [PlacementKeys] and those of each [Limit].
     static final List<ConfigKey<?>> ALL =
             withLimits(
                     CONTROL_PLANE_MODE,
@@ -549,6 +549,7 @@ final class ConfigKeys {
     private static List<ConfigKey<?>> withLimits(ConfigKey<?>... keys) {
         List<ConfigKey<?>> all = new ArrayList<>(List.of(keys));
         all.addAll(BackupKeys.all());
+        all.addAll(PlacementKeys.all());
         all.addAll(LimitKeys.in(Capacity.TENANTS_SECTION));
         all.addAll(LimitKeys.in(Capacity.NODE_SECTION));
         return List.copyOf(all);

@@ -59,6 +59,8 @@ final class ConfigRules {
         rules.controlPlane(controlPlane);
         if (placed) {
             rules.placement(cluster);
+        } else if (!cluster.join().isEmpty()) {
+            rules.join(cluster);
         } else {
             rules.peers(cluster);
             rules.quorum(storage, cluster);
@@ -110,6 +112,13 @@ final class ConfigRules {
 
     /// With a control plane, placement comes from the manifest, and nothing here may contradict it.
     private void placement(Cluster cluster) {
+        if (!cluster.join().isEmpty()) {
+            add(
+                    cluster.join().toString(),
+                    "nothing if control_plane.mode is \"clustor\": the manifest places the nodes",
+                    PlacementKeys.CLUSTER_JOIN,
+                    ConfigKeys.CONTROL_PLANE_MODE);
+        }
         if (!cluster.peers().isEmpty()) {
             add(
                     cluster.peers().toString(),
@@ -119,9 +128,29 @@ final class ConfigRules {
         }
     }
 
+    private void join(Cluster cluster) {
+        if (!cluster.peers().isEmpty()) {
+            add(
+                    cluster.join() + " together with cluster.peers",
+                    "cluster.peers on a member of group g1, and cluster.join on any other node",
+                    PlacementKeys.CLUSTER_JOIN,
+                    ConfigKeys.CLUSTER_PEERS);
+        }
+        if (cluster.join().stream().anyMatch(HostPort::isWildcard)) {
+            add(
+                    cluster.join().toString(),
+                    "addresses that this node can dial",
+                    PlacementKeys.CLUSTER_JOIN);
+        }
+    }
+
     private void peers(Cluster cluster) {
         if (cluster.peers().isEmpty()) {
-            add("no peers", "at least this node itself", ConfigKeys.CLUSTER_PEERS);
+            add(
+                    "no peers",
+                    "at least this node itself",
+                    ConfigKeys.CLUSTER_PEERS,
+                    PlacementKeys.CLUSTER_JOIN);
         }
         Set<String> ids = new HashSet<>();
         Set<HostPort> addresses = new HashSet<>();
@@ -164,7 +193,8 @@ final class ConfigRules {
                                         "a list with an entry for cluster.node_id "
                                                 + cluster.nodeId(),
                                         ConfigKeys.CLUSTER_PEERS,
-                                        ConfigKeys.CLUSTER_NODE_ID));
+                                        ConfigKeys.CLUSTER_NODE_ID,
+                                        PlacementKeys.CLUSTER_JOIN));
         if (cluster.raftAddress().isWildcard()
                 || cluster.raftAddress().port() == HostPort.ANY_PORT) {
             add(
@@ -322,7 +352,8 @@ final class ConfigRules {
                             + cluster.peers().size()
                             + " voter(s) in cluster.peers (or leave the key out)",
                     ConfigKeys.DURABILITY_QUORUM_SIZE,
-                    ConfigKeys.CLUSTER_PEERS);
+                    ConfigKeys.CLUSTER_PEERS,
+                    PlacementKeys.CLUSTER_JOIN);
         }
     }
 

@@ -79,6 +79,7 @@ public record LatticeConfig(
                         cluster.moreRaftBinds(),
                         cluster.raftAddress(),
                         peers,
+                        cluster.join(),
                         cluster.initialState(),
                         cluster.clientUrls(),
                         cluster.nodeIdGiven(),
@@ -194,6 +195,8 @@ public record LatticeConfig(
     ///     entry in `peers`. With a control plane it is only a guess, because the manifest defines
     ///     it
     /// @param peers all voters, including this node; empty if and only if there is a control plane
+    /// @param join the Raft addresses at which a node outside the first group asks for the catalog;
+    ///     empty on a member of that group
     /// @param initialState what the node does when it has no data; ignored with a control plane
     /// @param clientUrls the client URLs that MemberList shows for this node; never empty
     /// @param nodeIdGiven whether the node id was configured; otherwise it is the host name
@@ -209,6 +212,7 @@ public record LatticeConfig(
             List<HostPort> moreRaftBinds,
             HostPort raftAddress,
             List<Peer> peers,
+            List<HostPort> join,
             InitialState initialState,
             List<URI> clientUrls,
             boolean nodeIdGiven,
@@ -222,6 +226,7 @@ public record LatticeConfig(
             moreRaftBinds = ConfigKeys.CLUSTER_MORE_RAFT_BINDS.require(List.copyOf(moreRaftBinds));
             ConfigKeys.CLUSTER_RAFT_ADDRESS.require(raftAddress);
             peers = ConfigKeys.CLUSTER_PEERS.require(List.copyOf(peers));
+            join = List.copyOf(join);
             clientUrls = ConfigKeys.CLUSTER_CLIENT_URLS.require(List.copyOf(clientUrls));
         }
 
@@ -320,6 +325,7 @@ public record LatticeConfig(
     /// @param leaseTtlMax the maximum lease TTL; longer TTLs are reduced to it
     /// @param watchIdleTimeout a watch stream without watchers is closed after this time
     /// @param tenants the effective settings of all tenants by name, including the default tenant
+    /// @param defaults the settings of a tenant that has no table
     public record Tenants(
             String defaultTenant,
             boolean defaultTenantOpen,
@@ -328,6 +334,7 @@ public record LatticeConfig(
             Duration leaseTtlDefault,
             Duration leaseTtlMax,
             Duration watchIdleTimeout,
+            TenantConfig defaults,
             Map<String, TenantConfig> tenants) {
         public Tenants {
             ConfigKeys.TENANTS_DEFAULT_TENANT.require(defaultTenant);
@@ -382,6 +389,7 @@ public record LatticeConfig(
     /// @param logOutputs the destinations of the log
     /// @param slowRequest calls that take at least this long are logged; zero disables this
     /// @param auditLog the audit log settings; null if there is no audit log
+    /// @param tenantsMax the number of tenants that have metrics of their own
     public record Telemetry(
             boolean enabled,
             @Nullable HostPort metricsBind,
@@ -390,7 +398,8 @@ public record LatticeConfig(
             boolean jsonLogs,
             LogOutputs logOutputs,
             Duration slowRequest,
-            @Nullable AuditLog auditLog) {
+            @Nullable AuditLog auditLog,
+            int tenantsMax) {
         public Telemetry {
             if (metricsBind != null) {
                 ConfigKeys.TELEMETRY_METRICS_BIND.require(metricsBind);
@@ -506,11 +515,13 @@ public record LatticeConfig(
     ///     responding for a while
     /// @param identities the certificate identities allowed to run operations that affect all
     ///     tenants; if empty, the clients of the default tenant are allowed
+    /// @param balances whether this node balances the tenants while it leads the first group
     public record Admin(
             Duration drainTimeout,
             Duration shutdownTimeout,
             boolean strictReconfigCheck,
-            List<String> identities) {
+            List<String> identities,
+            boolean balances) {
         public Admin {
             ConfigKeys.ADMIN_DRAIN_TIMEOUT.require(drainTimeout);
             ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT.require(shutdownTimeout);

@@ -17,6 +17,9 @@ final class TenantAssembler {
     /// The minimum lease TTL of etcd with its default election timeout.
     private static final Duration LEASE_TTL_MIN = Duration.ofSeconds(2);
 
+    /// A name that no tenant can have, and so stands for the defaults.
+    private static final String NO_TABLE = "";
+
     private final Settings settings;
 
     TenantAssembler(Settings settings) {
@@ -36,6 +39,7 @@ final class TenantAssembler {
                 settings.getOrDefault(ConfigKeys.TENANTS_LEASE_TTL_DEFAULT),
                 settings.getOrDefault(ConfigKeys.TENANTS_LEASE_TTL_MAX),
                 settings.getOrDefault(ConfigKeys.TENANTS_WATCH_IDLE_TIMEOUT),
+                tenant(NO_TABLE),
                 tenants);
     }
 
@@ -71,7 +75,9 @@ final class TenantAssembler {
         }
         ConfigKey<Retention> own = TenantKeys.of(tenant, TenantKeys.COMPACTION_RETENTION);
         ConfigKey<Retention.Mode> ownMode = TenantKeys.of(tenant, TenantKeys.COMPACTION_MODE);
-        if (!settings.isBroken(ownMode) && !settings.isBroken(ConfigKeys.TENANTS_COMPACTION_MODE)) {
+        if (!tenant.equals(NO_TABLE)
+                && !settings.isBroken(ownMode)
+                && !settings.isBroken(ConfigKeys.TENANTS_COMPACTION_MODE)) {
             settings.report(
                     settings.has(own)
                             ? own

@@ -22,7 +22,7 @@ final class BackupStates {
         }
         BackupState.Hold hold =
                 new BackupState.Hold(
-                        state.holdsCompactedHistory(),
+                        state.backupHoldsHistory(),
                         state.backup().getGaps(),
                         state.backup().getGapSecond());
         if (config.to() == null) {

@@ -4,7 +4,6 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admin.AdminService;
-import io.lattice.gateway.admin.TenantDirectory;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
@@ -28,6 +27,9 @@ import io.lattice.gateway.maintenance.SetbackRecorder;
 import io.lattice.gateway.maintenance.SpaceGate;
 import io.lattice.gateway.maintenance.SpaceKeeper;
 import io.lattice.gateway.maintenance.SpaceReclaimer;
+import io.lattice.gateway.placement.GroupMoves;
+import io.lattice.gateway.routing.GroupServices;
+import io.lattice.gateway.routing.TenantFence;
 import io.lattice.gateway.rpc.ArrivingTenants;
 import io.lattice.gateway.rpc.ClientApiVersion;
 import io.lattice.gateway.rpc.CorruptMember;
@@ -36,17 +38,14 @@ import io.lattice.gateway.rpc.LearnerCalls;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.RequireLeader;
-import io.lattice.gateway.rpc.TenantRouter;
 import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.watch.WatchContext;
 import io.lattice.gateway.watch.WatchService;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.server.config.LatticeConfig;
-import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
@@ -71,7 +70,7 @@ final class HostedGroup {
     private final Placement placement;
     private final GroupMember member;
     private final GroupHandle raft;
-    private final boolean standalone;
+    private final boolean agreed;
     private final GroupReadiness readiness;
     private final CompletableFuture<Void> ready;
     private final LinearizableGate gate;
@@ -87,8 +86,10 @@ final class HostedGroup {
     private final Authentication authentication;
     private final List<PeriodicTask> tasks;
     private final TenantPools tenantPools;
-    private final List<ServerServiceDefinition> services;
-    private final TenantRouter.Services methods;
+    private final TenantFence fence;
+    private final GroupMoves moves;
+    private final PeriodicTask placing;
+    private final GroupServices methods;
 
     /// The resources that all Raft groups of a node share.
     ///
@@ -96,7 +97,7 @@ final class HostedGroup {
     /// @param reads tracks the reads in flight whose clients consume the response slowly
     /// @param watchHistory the threads that read the history for unsynced watchers
     /// @param fairHistory schedules the `watchHistory` threads fairly among tenants
-    /// @param directory finds the tenants of all groups on the node
+    /// @param access reaches the other groups and the catalog
     /// @param passwords hashes passwords
     /// @param scheduler runs the periodic background tasks of the groups
     /// @param fatal ends the process
@@ -109,7 +110,7 @@ final class HostedGroup {
             ActiveReads reads,
             ScheduledExecutorService watchHistory,
             FairExecutor fairHistory,
-            TenantDirectory directory,
+            ClusterAccess access,
             Passwords passwords,
             ScheduledExecutorService scheduler,
             BiConsumer<String, Throwable> fatal) {
@@ -134,7 +135,7 @@ final class HostedGroup {
         this.member = member;
         this.raft = member.handle();
         LatticeConfig config = node.config();
-        this.standalone = config.controlPlane().mode() == ControlPlaneMode.STANDALONE;
+        this.agreed = Placement.isAgreed(config, placement.group());
         String name = placement.group();
         RequestLimits limits = node.limits(name);
         this.tenantPools = node.pools();
@@ -226,8 +227,17 @@ final class HostedGroup {
                                 config.tenants().defaultTenant()),
                         node.passwords(),
                         pools);
+        this.fence = new TenantFence(raft::keyspace);
+        this.moves = node.access().movesOf(name, raft, spaceKeeper::isOver);
+        this.placing =
+                new PeriodicTask(
+                        node.scheduler(),
+                        GroupMoves.POLL_PAUSE,
+                        this::place,
+                        HostedGroup::logFailedPoll);
         this.tasks =
                 List.of(
+                        placing,
                         node.vital(
                                 "the measuring of what tenants store",
                                 SpaceKeeper.POLL_PAUSE,
@@ -282,21 +292,16 @@ final class HostedGroup {
                                         raft,
                                         headers,
                                         gate,
-                                        standalone,
+                                        agreed,
                                         config.admin().strictReconfigCheck(),
                                         limits.timeout(),
                                         node.scheduler())
                                 .bindService(),
                         authentication.service().bindService(),
-                        new AdminService(
-                                        raft,
-                                        gate,
-                                        node.fairScans(),
-                                        node.directory(),
-                                        Objects.toString(config.backup().to(), ""))
+                        new AdminService(raft, gate, node.fairScans(), node.access().adminParts())
                                 .bindService());
         ArrivingTenants arriving = new ArrivingTenants(raft);
-        this.services =
+        List<ServerServiceDefinition> services =
                 Stream.concat(
                                 aboutData.stream()
                                         .map(service ->
@@ -308,16 +313,38 @@ final class HostedGroup {
                                 aboutCluster.stream())
                         .toList();
         this.methods =
-                TenantRouter.Services.of(
+                GroupServices.of(
                         services.stream()
                                 .map(service ->
                                         ServerInterceptors.intercept(
                                                 service,
+                                                fence,
                                                 authentication.gate(),
                                                 requireLeader,
                                                 new ClientApiVersion(),
                                                 new LearnerCalls(this::learns)))
-                                .toList());
+                                .toList(),
+                        this::leader);
+    }
+
+    private void place() {
+        fence.endMoved();
+        moves.poll();
+    }
+
+    /// Follows a changed manifest at once, which may have moved a tenant or may ask for a move.
+    void followManifest() {
+        placing.runOnce(this::place);
+    }
+
+    private String leader() {
+        String leader = raft.view().leader();
+        return leader == null ? "" : GroupHandle.Member.nodeOf(leader);
+    }
+
+    /// Returns whether the group's members agree on their list themselves.
+    boolean isAgreed() {
+        return agreed;
     }
 
     private static void logFailedPoll(Throwable failure) {
@@ -360,10 +387,10 @@ final class HostedGroup {
         return ready.isDone();
     }
 
-    /// Returns whether this node is a learner in etcd's sense. With a control plane it never is,
-    /// because listeners (non-voting replicas) then serve every request that followers serve.
+    /// Returns whether this node is a learner in etcd's sense. In a group that follows the manifest it
+    /// never is, because listeners (non-voting replicas) there serve every request that followers serve.
     boolean learns() {
-        return standalone && raft.view().isListener();
+        return agreed && raft.view().isListener();
     }
 
     /// Returns whether this member refuses reads of a keyspace (one tenant's keys) because its data
@@ -397,14 +424,8 @@ final class HostedGroup {
         return watches.activeStreams();
     }
 
-    /// Returns the definitions of the group's gRPC services, without the authentication and leader
-    /// checks.
-    List<ServerServiceDefinition> services() {
-        return services;
-    }
-
     /// Returns the handlers that serve the group's calls, with their interceptors.
-    TenantRouter.Services methods() {
+    GroupServices methods() {
         return methods;
     }
 
@@ -426,6 +447,7 @@ final class HostedGroup {
     /// because lease time has to keep advancing during the drain.
     void stop() {
         readiness.close();
+        moves.close();
         tasks.forEach(PeriodicTask::stop);
         authentication.stop();
         tenantPools.remove(name(), raft);

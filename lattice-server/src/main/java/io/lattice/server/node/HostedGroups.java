@@ -1,8 +1,8 @@
 package io.lattice.server.node;
 
-import io.grpc.ServerServiceDefinition;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.gateway.rpc.TenantRouter;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.routing.GroupServices;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
@@ -40,15 +40,15 @@ import org.slf4j.LoggerFactory;
 ///
 /// When a later manifest assigns a group only to other nodes, this node stops serving the group
 /// immediately. It leaves the group once the leader confirms that its removal is final, and then
-/// moves the group's files aside. In standalone mode (one group and no external control plane), the
-/// removed node stops instead and leaves its files in place. A node that restarts while leaving a
+/// moves the group's files aside. A node that etcd's member API has removed from the first group stops
+/// instead, and leaves its files in place. A node that restarts while leaving a
 /// group reopens the group without serving it, because it may still be a voter. If only this node's
 /// role (voter or non-voting replica) changes, the group stays open and is served throughout. A
 /// group that disappears from the manifest stays on the node.
 ///
 /// Leaders change the membership to match the manifest only while the manifest is fresh, because an
-/// outdated one might name fewer members. Fresh means recently confirmed by the control plane, the
-/// separate cluster that stores the manifest. In standalone mode the manifest is always fresh.
+/// outdated one might name fewer members. Fresh means recently confirmed by the control plane or,
+/// without one, by the first group.
 ///
 /// Thread-safe. Opened by one thread and closed once.
 final class HostedGroups {
@@ -91,12 +91,12 @@ final class HostedGroups {
     /// Creates an empty set of groups.
     ///
     /// @param agreed the manifest with the members that the cluster agreed on; null with a control
-    ///     plane
+    ///     plane, and on a node outside the first group
     HostedGroups(RaftHost host, HostedGroup.NodeContext node, @Nullable AgreedManifest agreed) {
         this.host = host;
         this.node = node;
         this.agreed = agreed;
-        this.care = new MembershipReconciler(node.manifests(), agreed);
+        this.care = new MembershipReconciler(node.manifests(), agreed, node.access()::isFresh);
     }
 
     /// Returns a future that completes when this node has been removed from a cluster without a
@@ -169,9 +169,17 @@ final class HostedGroups {
             }
             LOG.debug("another group is open", e);
         }
-        if (groups.isEmpty()) {
+        if (groups.isEmpty() && !isSpare()) {
             throw Placement.noPlace(node.config(), node.manifests().current());
         }
+    }
+
+    /// Returns whether this node is registered but has no group. It then only relays calls.
+    boolean isSpare() {
+        Manifest manifest = node.manifests().current();
+        String nodeId = node.config().cluster().nodeId();
+        return manifest.registeredNodes().containsKey(nodeId)
+                && manifest.groups().values().stream().noneMatch(group -> group.hasNode(nodeId));
     }
 
     private boolean isNew(Placement placement) {
@@ -280,8 +288,9 @@ final class HostedGroups {
     /// Polls the agreed membership of a cluster without a control plane.
     void lookAtMembers() {
         AgreedManifest manifest = agreed;
-        if (manifest != null) {
-            groups.values().forEach(group -> manifest.poll(group.raft()));
+        HostedGroup first = groups.get(StandaloneManifest.GROUP);
+        if (manifest != null && first != null) {
+            manifest.poll(first.raft());
         }
     }
 
@@ -322,7 +331,7 @@ final class HostedGroups {
     }
 
     private void left(HostedGroup group) {
-        if (agreed == null) {
+        if (agreed == null || !group.isAgreed()) {
             close(
                     group,
                     () ->
@@ -453,11 +462,7 @@ final class HostedGroups {
                         "the manifest doesn't name group {} any more: it stays on this node", name);
             }
         }
-    }
-
-    /// Returns the definitions of the services, which are the same in all groups. One must be open.
-    List<ServerServiceDefinition> services() {
-        return groups.values().iterator().next().services();
+        groups.values().forEach(HostedGroup::followManifest);
     }
 
     /// Returns the open groups that this node is not leaving, ready or not, sorted by name.
@@ -471,7 +476,7 @@ final class HostedGroups {
     }
 
     /// Returns the services of a group, or null if this node does not serve the group.
-    TenantRouter.@Nullable Services methods(String group) {
+    @Nullable GroupServices methods(String group) {
         HostedGroup here = served(group);
         return here == null ? null : here.methods();
     }

@@ -5,7 +5,6 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.routing.RoutingTable;
-import io.lattice.gateway.admin.TenantDirectory;
 import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
@@ -23,21 +22,22 @@ import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.http.Limits;
 import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.gateway.routing.RelayService;
+import io.lattice.gateway.routing.TenantRouter;
 import io.lattice.gateway.rpc.CallLimits;
 import io.lattice.gateway.rpc.CheckedRequests;
 import io.lattice.gateway.rpc.ResponseMemory;
-import io.lattice.gateway.rpc.TenantRouter;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
-import io.lattice.raft.GroupHandle;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.connections.OpenFiles;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.config.GrpcListener;
 import io.lattice.server.config.LatticeConfig;
@@ -63,6 +63,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +104,9 @@ public final class LatticeNode {
     private final OpenFiles files = OpenFiles.ofProcess();
     private final LatticeConfig config;
     private final Manifests manifests;
+    private final ClusterAccess access;
+    private final RelayService relay;
+    private final TenantRouter router;
     private final RaftHost raft;
     private final HostedGroups groups;
     private final ExecutorService scans;
@@ -144,6 +148,9 @@ public final class LatticeNode {
             peerTls.port().restrict(config.grpc().tlsProtocols(), config.grpc().cipherSuites());
         }
         this.manifests = Manifests.open(config, certificates);
+        this.tenants = new LiveTenants(manifests.source(), config.tenants().defaultTenant());
+        PeerTls dialing = RaftMapping.peerTls(config.cluster(), peerTls);
+        this.access = new ClusterAccess(config, manifests, tenants, dialing);
         Manifest manifest = manifests.source().current();
         List<Placement> placements = Placement.toOpen(config, manifest);
         this.watchHistory =
@@ -157,11 +164,10 @@ public final class LatticeNode {
         this.pools = new Pools(config.limits().capacity());
         this.reads = new ActiveReads(answers.apply(pools.of(Limit.RESPONSE_BYTES)), scheduler);
         this.passwords = new Passwords(config.auth().bcryptCost(), pools.of(Limit.PASSWORD_HASHES));
-        this.tenants = new LiveTenants(manifests.source(), config.tenants().defaultTenant());
         TenantPools tenantPools = new TenantPools(pools, tenants);
         this.raft =
                 RaftHost.start(
-                        RaftMapping.settings(config, placements, peerTls),
+                        RaftMapping.settings(config, placements, dialing),
                         open ->
                                 StoreOptions.shared(
                                         Math.max(open, placements.size()),
@@ -169,7 +175,9 @@ public final class LatticeNode {
                                         config.limits().storeThreads()),
                         config.raft().snapshotThresholdEntries(),
                         LatticeNode::fatal);
-        TenantDirectory directory = new TenantDirectory(tenants, this::servedGroup);
+        FairExecutor fairScans = fair(scans, scanThreads, SCANS_WAITING_MAX);
+        // The limit on watch streams already bounds the number of queued history reads.
+        FairExecutor fairHistory = fair(watchHistory, WATCH_HISTORY_THREADS, Integer.MAX_VALUE);
         this.groups =
                 new HostedGroups(
                         raft,
@@ -178,21 +186,16 @@ public final class LatticeNode {
                                 manifests.source(),
                                 tenants,
                                 tenantPools,
-                                fair(manifest, scans, scanThreads, SCANS_WAITING_MAX),
+                                fairScans,
                                 reads,
                                 watchHistory,
-                                // The limit on watch streams already bounds the number of queued
-                                // history reads.
-                                fair(
-                                        manifest,
-                                        watchHistory,
-                                        WATCH_HISTORY_THREADS,
-                                        Integer.MAX_VALUE),
-                                directory,
+                                fairHistory,
+                                access,
                                 passwords,
                                 scheduler,
                                 LatticeNode::fatal),
                         manifests.agreed());
+        access.offer(raft, groups);
         this.calls =
                 new CallMetrics(
                         EtcdServices.DESCRIPTORS,
@@ -210,34 +213,38 @@ public final class LatticeNode {
         // Opening the groups may take long, and liveness probes need a response in the meantime.
         this.telemetry = openTelemetry(endpoints, clientTls);
         openGroups(placements);
-        // Must run before a manifest that arrived meanwhile makes this node leave its groups.
-        List<ServerServiceDefinition> services = services();
-        manifests.follow(changed -> {
-            tenants.refresh();
-            tenantPools.divide();
-            groups.follow(changed);
-        });
+        Consumer<Manifest> follow =
+                changed -> {
+                    tenants.refresh();
+                    tenantPools.divide();
+                    if (changed.tenants().size() > 1) {
+                        fairScans.share();
+                        fairHistory.share();
+                    }
+                    groups.follow(changed);
+                };
+        manifests.follow(follow);
         groups.lookAtMembers();
-        tenants.refresh();
-        tenantPools.divide();
-        groups.follow(manifests.source().current());
+        access.start();
+        follow.accept(manifests.source().current());
+        this.relay = new RelayService(tenants, groups::methods);
+        raft.serve(relay.bindService());
         sockets.bind(config.grpc());
+        EpochCheck epochs = new EpochCheck(new RoutingTable(tenants::manifest), dirtyEpochs);
+        TenantAdmission admission = admission(epochs, clientTls);
+        this.router =
+                new TenantRouter(
+                        tenants,
+                        groups::methods,
+                        admission,
+                        epochs,
+                        access.members(),
+                        reads.memory(),
+                        config.limits().requestTimeout());
         this.clientPort =
                 openClientPort(
                         new ClientPort.Listeners(sockets.bound(), clientTls, config.grpc().rules()),
-                        services,
-                        new TenantAdmission(
-                                tenants,
-                                new EpochCheck(new RoutingTable(manifests.source()), dirtyEpochs),
-                                clientTls == null
-                                        ? TenantAdmission.PlainText.ALL
-                                        : config.grpc().plainBinds().isEmpty()
-                                                ? TenantAdmission.PlainText.NONE
-                                                : TenantAdmission.PlainText.UNLISTED,
-                                clientTls != null && !clientTls.needsCertificate(),
-                                new Administration(
-                                        Set.copyOf(config.admin().identities()),
-                                        config.tenants().defaultTenantOpen())),
+                        admission,
                         endpoints);
         status.serving(true);
         certificates.start();
@@ -245,14 +252,26 @@ public final class LatticeNode {
         this.backup =
                 config.backup().to() == null
                         ? null
-                        : new BackupShipper(config.backup(), directory::hosted);
+                        : new BackupShipper(
+                                config.backup(), access.adminParts().directory()::hosted);
         if (backup != null) {
             backup.start();
         }
     }
 
-    private @Nullable GroupHandle servedGroup(String name) {
-        return groups.handle(name);
+    private TenantAdmission admission(EpochCheck epochs, @Nullable PortTls clientTls) {
+        return new TenantAdmission(
+                tenants,
+                epochs,
+                clientTls == null
+                        ? TenantAdmission.PlainText.ALL
+                        : config.grpc().plainBinds().isEmpty()
+                                ? TenantAdmission.PlainText.NONE
+                                : TenantAdmission.PlainText.UNLISTED,
+                clientTls != null && !clientTls.needsCertificate(),
+                new Administration(
+                        Set.copyOf(config.admin().identities()),
+                        config.tenants().defaultTenantOpen()));
     }
 
     private @Nullable Telemetry openTelemetry(
@@ -278,6 +297,7 @@ public final class LatticeNode {
         } finally {
             if (!open) {
                 groups.stopChanging();
+                access.close();
                 observer.close();
                 if (telemetry != null) {
                     telemetry.close();
@@ -314,7 +334,7 @@ public final class LatticeNode {
             LatticeNode node = new LatticeNode(named(config), sockets, answers);
             started = true;
             String nodeId = node.config.cluster().nodeId();
-            if (node.groups.all().isEmpty()) {
+            if (node.groups.all().isEmpty() && !node.groups.isSpare()) {
                 LOG.info(
                         "node {} serves no clients: it keeps its vote until its removal is complete",
                         nodeId);
@@ -349,13 +369,10 @@ public final class LatticeNode {
                 .orElse(config);
     }
 
-    /// Returns an executor that schedules the threads fairly among tenants. With several tenants,
-    /// no tenant may occupy all threads: one is left for the others. With a control plane, tenants
-    /// may be added at any time, so the same rule applies.
-    private FairExecutor fair(Manifest manifest, Executor threads, int count, int waitingMax) {
-        boolean alone =
-                config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE
-                        && manifest.tenants().size() == 1;
+    /// Returns an executor that schedules the threads fairly among tenants. With a control plane, or
+    /// once there are several tenants, no tenant may occupy all threads.
+    private FairExecutor fair(Executor threads, int count, int waitingMax) {
+        boolean alone = config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
         return new FairExecutor(threads, count, alone ? count : count - 1, waitingMax);
     }
 
@@ -389,19 +406,14 @@ public final class LatticeNode {
     }
 
     private List<ServerServiceDefinition> services() {
-        TenantRouter router = new TenantRouter(groups::methods);
-
         return Stream.concat(
-                        groups.services().stream().map(router::route),
+                        EtcdServices.API.stream().map(router::route),
                         Stream.of(health.getHealthService().bindService()))
                 .toList();
     }
 
     private ClientPort openClientPort(
-            ClientPort.Listeners listeners,
-            List<ServerServiceDefinition> services,
-            TenantAdmission admission,
-            HealthEndpoints endpoints)
+            ClientPort.Listeners listeners, TenantAdmission admission, HealthEndpoints endpoints)
             throws IOException {
         RequestSize.warnIfReduced(config);
         CheckedRequests checks = new CheckedRequests(RequestSize.messageBytesMax(config));
@@ -426,7 +438,7 @@ public final class LatticeNode {
                         connections < config.grpc().maxConnections()
                                 ? "the limit of open files"
                                 : "max_connections"),
-                services.stream().map(checks::check).toList(),
+                services().stream().map(checks::check).toList(),
                 audit == null ? List.of(admission, limits) : List.of(audit, admission, limits),
                 audit == null
                         ? List.of(admission, new ClientName())
@@ -554,10 +566,15 @@ public final class LatticeNode {
         try {
             groups.stopChanging();
             raft.handOver(HAND_OVER_TIME);
+            relay.shutdown();
             groups.stopWatches();
             clientPort.shutdown();
             groups.stopWaiting();
-            if (!clientPort.drain(config.admin().drainTimeout())) {
+            router.stop();
+            long began = System.nanoTime();
+            Duration drainTimeout = config.admin().drainTimeout();
+            boolean drained = clientPort.drain(drainTimeout);
+            if (!relay.drain(drainTimeout.minusNanos(System.nanoTime() - began)) || !drained) {
                 LOG.info("calls are still in flight after the drain timeout: they were cut off");
             }
             // Only after the drain, because lease time must keep advancing while calls finish.
@@ -567,6 +584,7 @@ public final class LatticeNode {
             if (telemetry != null) {
                 telemetry.close();
             }
+            access.close();
             manifests.close();
             raft.close();
         } catch (InterruptedException e) {

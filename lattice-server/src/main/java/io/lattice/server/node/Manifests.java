@@ -11,20 +11,22 @@ import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.security.SwappableTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
+import io.lattice.server.catalog.CatalogManifest;
+import io.lattice.server.catalog.ControlPlaneCatalog;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Owns the source of this node's manifest, the description of the tenants and of the nodes that
-/// host each Raft group. In standalone mode, the manifest comes from the configuration, but the
-/// member list agreed through Raft replaces the configured one after the first membership change.
-/// Otherwise the manifest comes from the control plane, a separate etcd or Lattice cluster that
-/// stores it. In that mode, opening blocks until a manifest is available, either from the control
-/// plane or from the copy on this node's disk. An instance is opened and closed once.
+/// host each Raft group. Without a control plane, it combines the members that the first group has
+/// agreed on with the catalog in that group. Otherwise it comes from the control plane, a separate
+/// etcd or Lattice cluster. Opening then blocks until a manifest is available, either from the
+/// control plane or from the copy on this node's disk. An instance is opened and closed once.
 final class Manifests implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Manifests.class);
     private static final Duration REMINDER = Duration.ofSeconds(10);
@@ -32,17 +34,23 @@ final class Manifests implements AutoCloseable {
     private final ManifestSource source;
     private final @Nullable CpAgent agent;
     private final @Nullable AgreedManifest agreed;
+    private final @Nullable CatalogManifest catalog;
+    private final @Nullable ControlPlaneCatalog controlPlane;
 
-    private Manifests(CpAgent agent) {
+    private Manifests(CpAgent agent, ControlPlaneCatalog controlPlane) {
         this.source = agent;
         this.agent = agent;
         this.agreed = null;
+        this.catalog = null;
+        this.controlPlane = controlPlane;
     }
 
-    private Manifests(AgreedManifest agreed) {
-        this.source = agreed;
+    private Manifests(CatalogManifest catalog, @Nullable AgreedManifest agreed) {
+        this.source = catalog;
         this.agent = null;
         this.agreed = agreed;
+        this.catalog = catalog;
+        this.controlPlane = null;
     }
 
     /// Opens the configured manifest source. With a control plane, blocks until a manifest is
@@ -54,12 +62,11 @@ final class Manifests implements AutoCloseable {
     static Manifests open(LatticeConfig config, TlsReloader certificates)
             throws IOException, InterruptedException {
         return switch (config.controlPlane().mode()) {
-            case STANDALONE ->
-                    new Manifests(
-                            AgreedManifest.open(
-                                    config, TenantMapping.standalone(config).current()));
+            case STANDALONE -> standalone(config);
             case CLUSTOR -> {
-                CpAgent agent = agent(config, certificates);
+                CpAgent.Settings settings = settings(config);
+                ClientTls tls = tls(config.controlPlane(), certificates);
+                CpAgent agent = CpAgent.start(settings, client(config, settings, tls));
                 boolean opened = false;
                 try {
                     agent.awaitManifest(REMINDER, () -> remind(agent));
@@ -69,27 +76,51 @@ final class Manifests implements AutoCloseable {
                         agent.close();
                     }
                 }
-                yield new Manifests(agent);
+                yield new Manifests(
+                        agent,
+                        new ControlPlaneCatalog(
+                                client(config, settings, tls), settings.defaults()));
             }
         };
     }
 
-    private static CpAgent agent(LatticeConfig config, TlsReloader certificates)
-            throws IOException {
+    private static Manifests standalone(LatticeConfig config) throws IOException {
+        Manifest configured = TenantMapping.standalone(config).current();
+        if (!config.cluster().join().isEmpty()) {
+            return new Manifests(catalogOver(config, configured), null);
+        }
+        AgreedManifest agreed = AgreedManifest.open(config, configured);
+        CatalogManifest catalog = catalogOver(config, agreed.current());
+        agreed.follow(catalog::setFirstGroup);
+        return new Manifests(catalog, agreed);
+    }
+
+    /// Adds the node's copy of the catalog to a manifest that has only the first group.
+    static CatalogManifest catalogOver(LatticeConfig config, Manifest first) throws IOException {
+        return new CatalogManifest(
+                config.paths().dataDir(),
+                first,
+                TenantMapping.defaults(config),
+                config.cluster().join().isEmpty());
+    }
+
+    private static CpAgent.Settings settings(LatticeConfig config) {
         LatticeConfig.ControlPlane controlPlane = config.controlPlane();
-        CpAgent.Settings settings =
-                new CpAgent.Settings(
-                        new CacheLimits(controlPlane.cacheTtl(), controlPlane.cacheGrace()),
-                        TenantMapping.defaults(config),
-                        config.paths().dataDir());
-        return CpAgent.start(
-                settings,
-                new ControlPlaneClient(
-                        controlPlane.endpoints(),
-                        tls(controlPlane, certificates),
-                        ManifestDocuments.PREFIX,
-                        settings.patience(),
-                        System::nanoTime));
+        return new CpAgent.Settings(
+                new CacheLimits(controlPlane.cacheTtl(), controlPlane.cacheGrace()),
+                TenantMapping.defaults(config),
+                config.paths().dataDir());
+    }
+
+    private static ControlPlaneClient client(
+            LatticeConfig config, CpAgent.Settings settings, @Nullable ClientTls tls)
+            throws IOException {
+        return new ControlPlaneClient(
+                config.controlPlane().endpoints(),
+                tls,
+                ManifestDocuments.PREFIX,
+                settings.patience(),
+                System::nanoTime);
     }
 
     private static @Nullable ClientTls tls(
@@ -126,13 +157,28 @@ final class Manifests implements AutoCloseable {
         if (agent != null) {
             agent.follow(listener);
         }
-        if (agreed != null) {
-            agreed.follow(listener);
+        if (catalog != null) {
+            catalog.follow(listener);
         }
     }
 
+    /// Returns the manifest that follows the cluster's own catalog, or null with a control plane.
+    @Nullable CatalogManifest catalog() {
+        return catalog;
+    }
+
+    /// Returns the documents in the control plane, or null if there is none.
+    @Nullable ControlPlaneCatalog controlPlane() {
+        return controlPlane;
+    }
+
+    /// Reads the control plane soon. The future completes afterwards, or at once if there is none.
+    CompletableFuture<Void> refresh() {
+        return agent == null ? CompletableFuture.completedFuture(null) : agent.refresh();
+    }
+
     /// Returns the manifest whose members the cluster itself may change, or null with a control
-    /// plane.
+    /// plane and on a node outside the first group.
     @Nullable AgreedManifest agreed() {
         return agreed;
     }
@@ -146,6 +192,9 @@ final class Manifests implements AutoCloseable {
     public void close() {
         if (agent != null) {
             agent.close();
+        }
+        if (controlPlane != null) {
+            controlPlane.close();
         }
     }
 }

@@ -1,37 +1,41 @@
 package io.lattice.server.node;
 
-import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Changes a Raft group's membership, on the leader, to match the manifest (the description of the
 /// desired groups). It does nothing unless the manifest is fresh, because an outdated one might
-/// name fewer members. Fresh means recently confirmed by the control plane, the separate cluster
-/// that stores the manifest.
+/// name fewer members. Fresh means recently confirmed by the control plane or, without one, by the
+/// first group.
 ///
-/// Without a control plane, the manifest is always fresh, but the membership follows it only once
+/// That first group needs no confirmation, but its membership follows the manifest only once
 /// its member list has been agreed through Raft, for example after `etcdctl member add`. Members'
 /// addresses are then updated too. Before that, editing the configured peers changes no membership,
 /// and only a single-node cluster takes a changed address from its configuration.
 ///
 /// @param agreed the same manifest, if the cluster itself may change its members; null with a
-///     control plane
-record MembershipReconciler(ManifestSource manifests, @Nullable AgreedManifest agreed) {
+///     control plane, and on a node outside the first group
+/// @param fresh whether the manifest is fresh
+record MembershipReconciler(
+        ManifestSource manifests, @Nullable AgreedManifest agreed, BooleanSupplier fresh) {
     /// Makes the next membership change, if this node is the leader and a change is needed.
     void tend(HostedGroup group) {
         Manifest.Group wanted = manifests.current().groups().get(group.name());
-        if (wanted == null || manifests.state() != CacheState.FRESH) {
+        if (wanted == null) {
             return;
         }
         List<String> voters = nodeIds(wanted.voters());
         List<String> listeners = nodeIds(wanted.listeners());
-        if (agreed == null) {
-            group.member().reconcile(voters, listeners, true);
+        if (agreed == null || !group.isAgreed()) {
+            if (fresh.getAsBoolean()) {
+                group.member().reconcile(voters, listeners, true);
+            }
         } else if (agreed.isAgreed()) {
             group.member().readdress(addresses(wanted));
             group.member().reconcile(voters, listeners, false);

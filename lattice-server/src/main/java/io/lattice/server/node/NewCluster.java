@@ -25,24 +25,35 @@ public final class NewCluster {
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
         try (TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL)) {
             Manifest manifest =
-                    standalone
-                            ? AgreedManifest.ofSurvivor(
-                                    config, TenantMapping.standalone(config).current())
-                            : ofControlPlane(config, certificates);
+                    standalone ? ofSurvivor(config) : ofControlPlane(config, certificates);
             List<Placement> placements = Placement.atLeastOne(config, manifest);
             ForcedCluster.make(
                     RaftMapping.settings(
-                            config, placements, RaftMapping.tls(config.cluster(), certificates)),
+                            config,
+                            placements,
+                            RaftMapping.peerTls(
+                                    config.cluster(),
+                                    RaftMapping.tls(config.cluster(), certificates))),
                     placements.stream().map(place -> RaftMapping.group(config, place)).toList(),
                     () -> {
-                        if (standalone) {
-                            AgreedManifest.beginLog(
-                                    config.paths().dataDir(), placements.getFirst().members());
+                        for (Placement placement : placements) {
+                            if (Placement.isAgreed(config, placement.group())) {
+                                AgreedManifest.beginLog(
+                                        config.paths().dataDir(), placement.members());
+                            }
                         }
                     });
         } catch (DirectoryException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    private static Manifest ofSurvivor(LatticeConfig config) throws IOException {
+        Manifest first = TenantMapping.standalone(config).current();
+        if (config.cluster().join().isEmpty()) {
+            first = AgreedManifest.ofSurvivor(config, first);
+        }
+        return Manifests.catalogOver(config, first).current();
     }
 
     private static Manifest ofControlPlane(LatticeConfig config, TlsReloader certificates)

@@ -25,7 +25,6 @@ import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -251,6 +250,7 @@ final class NodeObserver implements AutoCloseable {
         if (began - countedNanos < countWaitNanos) {
             return;
         }
+        counted.keySet().removeIf(name -> tenants.get().named(name) == null);
         groups.all().forEach(this::countChanged);
         countedNanos = System.nanoTime();
         countWaitNanos = (countedNanos - began) * COUNT_PAUSE_FACTOR;
@@ -331,7 +331,7 @@ final class NodeObserver implements AutoCloseable {
             watchStreams += group.watchStreams();
             watchers = watchers.plus(group.raft().watches().census());
         }
-        held.sort(Comparator.comparing(tenant -> !isDefault(tenant)));
+
         return new NodeSnapshot(
                 new NodeSnapshot.Identity(
                         config.cluster().name(),
@@ -348,7 +348,9 @@ final class NodeObserver implements AutoCloseable {
                         new QuotaSize(countedBytes, countedInUseBytes),
                         config.limits().backendQuotaBytes(),
                         applied.sum()),
-                held,
+                ReportedTenants.of(
+                        held, config.tenants().defaultTenant(), config.telemetry().tenantsMax()),
+                held.size(),
                 leases,
                 watchStreams,
                 watchers);
@@ -365,10 +367,6 @@ final class NodeObserver implements AutoCloseable {
     /// Returns a member's id in hexadecimal, as etcd prints it.
     static String memberId(HostedGroup group, String raftId) {
         return Long.toHexString(MemberIds.of(group.raft(), raftId));
-    }
-
-    private boolean isDefault(NodeSnapshot.Tenant tenant) {
-        return tenant.name().equals(config.tenants().defaultTenant());
     }
 
     private NodeSnapshot.ControlPlane controlPlane() {
@@ -447,6 +445,7 @@ final class NodeObserver implements AutoCloseable {
                 Math.max(0, view.compactRevision(tenant.keyspace())),
                 last == null ? 0 : last.keys(),
                 tenant.meter().throttled(),
+                view.keyspaces().get(tenant.keyspace()).markedSecond(),
                 alarms(view.alarms(tenant.keyspace())),
                 BackupStates.of(new HostedTenant(tenant, group.raft()), config.backup()));
     }

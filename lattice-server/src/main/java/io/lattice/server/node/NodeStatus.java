@@ -45,7 +45,8 @@ final class NodeStatus implements NodeHealth {
     @Override
     public boolean hasLeader() {
         Collection<HostedGroup> served = groups.served();
-        return !served.isEmpty() && served.stream().allMatch(HostedGroup::hasLeader);
+        return (!served.isEmpty() || groups.isSpare())
+                && served.stream().allMatch(HostedGroup::hasLeader);
     }
 
     /// Returns the alarms of the default tenant only. Tenants can raise alarms themselves, and
@@ -83,7 +84,7 @@ final class NodeStatus implements NodeHealth {
     @Override
     public void read(boolean linearizable, Consumer<@Nullable String> result) {
         List<HostedGroup> served = List.copyOf(groups.served());
-        if (linearizable && served.isEmpty()) {
+        if (linearizable && served.isEmpty() && !groups.isSpare()) {
             result.accept("this node serves no Raft group yet, or no more");
         } else {
             read(served, linearizable, result);

@@ -43,7 +43,8 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
     /// that it has data for but is no longer assigned to. It may still be a voter in those groups,
     /// and their quorum may depend on it.
     ///
-    /// @throws IOException if there is no such group, or the configuration contradicts a placement
+    /// @throws IOException if the manifest does not know the node, or the configuration contradicts a
+    ///     placement
     static List<Placement> toOpen(LatticeConfig config, Manifest manifest) throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
         Manifest.Replica self =
@@ -58,16 +59,23 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
                         placements.add(new Placement(name, members, self));
                     }
                 });
-        if (placements.isEmpty()) {
+        if (placements.isEmpty() && !manifest.registeredNodes().containsKey(self.nodeId())) {
             throw noPlace(config, manifest);
         }
         return placements;
     }
 
+    /// Returns whether a group's members agree on their list themselves, through etcd's member API.
+    /// The members of all other groups follow the manifest.
+    static boolean isAgreed(LatticeConfig config, String group) {
+        return config.controlPlane().mode() == ControlPlaneMode.STANDALONE
+                && group.equals(StandaloneManifest.GROUP);
+    }
+
     /// Returns the error of a node that has no group to open.
     static IOException noPlace(LatticeConfig config, Manifest manifest) {
         return new IOException(
-                "the manifest has no place for node %s: found replicas of groups %s; allowed a group with a replica of that node id (cluster.node_id)"
+                "the manifest has no place for node %s: found replicas of groups %s; allowed a group with a replica of that node id (cluster.node_id), or a node that `lattice node add` has added"
                         .formatted(
                                 config.cluster().nodeId(),
                                 new TreeSet<>(manifest.groups().keySet())));

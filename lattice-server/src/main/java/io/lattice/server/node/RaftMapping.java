@@ -45,15 +45,14 @@ final class RaftMapping {
 
     /// Returns the settings of a manifest's group, which need not include this node.
     static GroupSettings group(LatticeConfig config, String name, Manifest.Group group) {
-        boolean standalone =
-                config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
+        boolean agreed = Placement.isAgreed(config, name);
         return new GroupSettings(
                 name,
                 Placement.groupId(config.cluster().name(), name),
                 addresses(group.voters()),
                 addresses(group.listeners()),
-                standalone,
-                standalone && config.cluster().initialState() == InitialState.EXISTING,
+                agreed,
+                agreed && config.cluster().initialState() == InitialState.EXISTING,
                 config.cluster().initialState() == InitialState.MANAGED,
                 durability(config, group));
     }
@@ -108,7 +107,7 @@ final class RaftMapping {
     /// @param placements this node's group assignments
     /// @param tls the TLS setup of the Raft port; null for plain text
     static RaftSettings settings(
-            LatticeConfig config, List<Placement> placements, @Nullable NodeTls tls)
+            LatticeConfig config, List<Placement> placements, @Nullable PeerTls tls)
             throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
         LatticeConfig.Batching batching = config.batching();
@@ -121,8 +120,8 @@ final class RaftMapping {
                         config.paths().walDir(),
                         NodeSettings.currentBoot()),
                 new RatisSettings(
-                        // A control plane may assign a group with other members at any time.
-                        config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE
+                        // Only a single node in a cluster of its own has nobody to wait for.
+                        !config.cluster().peers().isEmpty()
                                 && placements.stream().allMatch(Placement::alone),
                         cluster.raftBind().isWildcard() ? "" : cluster.raftBind().host(),
                         cluster.raftBind().port(),
@@ -139,7 +138,7 @@ final class RaftMapping {
                         batching.maxWait(),
                         batching.queueCapacity(),
                         queueBytesMax(config)),
-                peerTls(cluster, tls));
+                tls);
     }
 
     /// Returns the byte limit of the in-memory proposal queue. A limit on the count is not enough,

@@ -199,6 +199,6 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
     }
 
     private RaftSettings settings(@Nullable NodeTls tls) throws IOException {
-        return RaftMapping.settings(config, List.of(), tls);
+        return RaftMapping.settings(config, List.of(), RaftMapping.peerTls(config.cluster(), tls));
     }
 }

@@ -7,23 +7,19 @@ import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.TenantConfig;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Converts the tenant settings of the configuration into the types of the manifest, the
-/// description of a cluster's tenants and Raft groups. In standalone mode the settings become the
-/// whole manifest. If an external control plane supplies the manifest, they become only the
-/// defaults for its tenants.
+/// description of a cluster's tenants and Raft groups. Until the cluster's catalog is first
+/// changed, the settings are the whole manifest. After that, or with a control plane, they are only
+/// the defaults for its tenants.
 final class TenantMapping {
     private TenantMapping() {}
 
     /// Returns the configured defaults for settings that a tenant's manifest document omits.
     static TenantDefaults defaults(LatticeConfig config) {
-        // With a control plane no tenant has its own TOML table, so any tenant has the shared
-        // defaults.
-        TenantConfig any =
-                Objects.requireNonNull(
-                        config.tenants().tenants().get(config.tenants().defaultTenant()));
+        TenantConfig any = config.tenants().defaults();
         return new TenantDefaults(
                 any.leaseTtl(), any.quota(), config.tenants().watchIdleTimeout(), any.compaction());
     }
@@ -46,10 +42,18 @@ final class TenantMapping {
                                                 true,
                                                 config.tenants().watchIdleTimeout(),
                                                 tenant.compaction()))));
+        // A node that joins knows only addresses of the first group, until it has the catalog.
+        Stream<Manifest.Replica> asked =
+                config.cluster().join().stream()
+                        .map(it -> new Manifest.Replica("at " + it, it.toString()));
         return new StandaloneManifest(
                 entries,
-                config.cluster().peers().stream()
-                        .map(p -> new Manifest.Replica(p.nodeId(), p.raftAddress().toString()))
+                Stream.concat(
+                                asked,
+                                config.cluster().peers().stream()
+                                        .map(p ->
+                                                new Manifest.Replica(
+                                                        p.nodeId(), p.raftAddress().toString())))
                         .toList());
     }
 }

@@ -6,7 +6,6 @@ import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StoreUnavailableException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
@@ -14,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Keeps a node's resource [Pools] (its budgets for watchers, leases, response memory and so on)
-/// divided among the tenants of the Raft groups that it hosts. It also reports to the pools how
+/// divided among the cluster's tenants. It also reports to the pools how
 /// many leases and how much authentication data each tenant has stored. Thread-safe.
 final class TenantPools {
     /// The heap size divided by this number is the budget for the recent watch events of all
@@ -64,11 +63,11 @@ final class TenantPools {
 
     /// Divides the pools again. Must be called after the tenants have changed.
     synchronized void divide() {
-        List<Tenant> served =
-                groups.keySet().stream().flatMap(name -> tenants.get().of(name).stream()).toList();
-        pools.divide(served);
+        int served = groups.keySet().stream().mapToInt(name -> tenants.get().of(name).size()).sum();
+        // The node relays the calls of the other tenants, so they need shares too.
+        pools.divide(tenants.get().all());
         long recentBytes =
-                pools.capacity().heapBytes() / RECENT_EVENTS_DIVISOR / Math.max(1, served.size());
+                pools.capacity().heapBytes() / RECENT_EVENTS_DIVISOR / Math.max(1, served);
         groups.values().forEach(group -> group.watches().limitRecent(recentBytes));
     }
 }

@@ -4,6 +4,8 @@ import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.observability.NodeSnapshot.Consensus;
 import io.lattice.server.observability.NodeSnapshot.Tenant;
 import io.prometheus.client.Collector;
+import io.prometheus.client.Collector.MetricFamilySamples;
+import java.lang.reflect.Type;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -141,6 +143,10 @@ final class NodeCollector extends Collector {
     }
 
     private static void tenants(MetricFamilies families, NodeSnapshot snapshot) {
+        families.gauge(
+                "lattice_tenants",
+                "The tenants that this node hosts. At most telemetry.tenants_max of them have series of their own.",
+                snapshot.hostedTenants());
         MetricFamilies.Family revision =
                 families.labelled(
                         "lattice_kv_revision", Type.GAUGE, "A tenant's newest revision.", "tenant");

@@ -17,12 +17,14 @@ import org.jspecify.annotations.Nullable;
 /// @param leases the number of leases of all tenants
 /// @param watchStreams the number of open watch streams
 /// @param watchers the watchers on those streams
+/// @param hostedTenants the number of tenants on this node, of which `tenants` may be only a part
 public record NodeSnapshot(
         Identity identity,
         List<Group> groups,
         ControlPlane controlPlane,
         Storage storage,
         List<Tenant> tenants,
+        int hostedTenants,
         int leases,
         int watchStreams,
         WatchCensus watchers) {
@@ -189,12 +191,14 @@ public record NodeSnapshot(
     /// @param throttled the number of calls rejected since startup because the tenant exceeded its
     ///     quota
     /// @param alarms the number of active alarms for each alarm type
+    /// @param changedSecond when it was last written to, in seconds since 1970, or 0
     public record Tenant(
             String name,
             long revision,
             long compactionFloor,
             long keys,
             long throttled,
+            long changedSecond,
             Map<String, Long> alarms,
             BackupState backup) {
         public Tenant {

@@ -182,7 +182,8 @@ class LoggingTest {
                         false,
                         STDOUT,
                         Duration.ZERO,
-                        new AuditLog(file, false, 1 << 20, 2)));
+                        new AuditLog(file, false, 1 << 20, 2),
+                        256));
 
         LoggerFactory.getLogger("lattice.audit").info("{}", keyValue("who", "client"));
 
@@ -210,7 +211,8 @@ class LoggingTest {
                         false,
                         STDOUT,
                         Duration.ZERO,
-                        new AuditLog(file, false, bytesMax, 2)));
+                        new AuditLog(file, false, bytesMax, 2),
+                        256));
         AtomicInteger lines = new AtomicInteger();
         Runnable fillOne =
                 () -> {
@@ -259,7 +261,8 @@ class LoggingTest {
                         false,
                         new LogOutputs(List.of("stdout", file.toString()), 1 << 20, 1),
                         Duration.ZERO,
-                        null));
+                        null,
+                        256));
 
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
 
@@ -337,7 +340,8 @@ class LoggingTest {
                         json,
                         STDOUT,
                         Duration.ZERO,
-                        null));
+                        null,
+                        256));
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
         LoggerFactory.getLogger("io.lattice.a.b").debug("own debug");
         LoggerFactory.getLogger("org.library").info("library info");

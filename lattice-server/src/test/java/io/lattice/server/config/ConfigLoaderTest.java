@@ -65,6 +65,22 @@ class ConfigLoaderTest extends ConfigFixture {
     }
 
     @Test
+    void aNodeThatJoinsHasNoPeers() throws Exception {
+        String joins =
+                MINIMAL
+                        + "cluster.join = [\"h1:2380\"]\ncluster.raft_bind = \"0.0.0.0:2380\"\ncluster.raft_address = \"h4:2380\"\n";
+
+        assertThat(load(joins).cluster().join()).containsExactly(new HostPort("h1", 2380));
+        assertThat(load(joins).cluster().peers()).isEmpty();
+        assertThat(failure(() -> load(joins + THREE_PEERS)))
+                .hasMessageContaining("together with cluster.peers");
+        assertThat(failure(() -> load(joins + CLUSTOR)))
+                .hasMessageContaining("the manifest places the nodes");
+        assertThat(failure(() -> load(joins.replace("h1:", "0.0.0.0:"))))
+                .hasMessageContaining("addresses that this node can dial");
+    }
+
+    @Test
     void relativePathsStartAtTheFile() throws Exception {
         LatticeConfig config = load(MINIMAL);
 

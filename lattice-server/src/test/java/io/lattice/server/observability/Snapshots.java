@@ -84,8 +84,10 @@ final class Snapshots {
                                 40,
                                 5,
                                 1,
+                                0,
                                 Map.of("CORRUPT", 1L),
                                 new BackupState.Off())),
+                1,
                 6,
                 4,
                 new WatchCensus(9, 2, 30));

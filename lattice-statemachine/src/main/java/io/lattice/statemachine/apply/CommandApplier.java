@@ -24,7 +24,8 @@ import io.lattice.statemachine.txn.TxnExecutor;
 import org.jspecify.annotations.Nullable;
 
 /// Applies one replicated command, such as a put, a transaction or a lease grant. It first checks
-/// alarms and permissions, then adds the command's changes to the write batch of its log entry.
+/// the fence, alarms and permissions, then adds the command's changes to the write batch of its log
+/// entry.
 ///
 /// One log entry can hold many commands, from different clients. A refused command changes nothing,
 /// and the entry's other commands are still applied. Only the apply thread uses this class.
@@ -33,6 +34,7 @@ final class CommandApplier {
     private final LeaseOperations leaseOperations;
     private final AuthOperations authOperations;
     private final ImportOperations imports;
+    private final ResidenceOperations residences;
     private final AccessChecks access;
     private final ResponseHeaders headers;
 
@@ -42,6 +44,7 @@ final class CommandApplier {
         this.leaseOperations = new LeaseOperations(lessor, headers);
         this.authOperations = new AuthOperations(tokens, headers);
         this.imports = new ImportOperations(lessor, tokens);
+        this.residences = new ResidenceOperations(lessor, imports, tokens);
         this.access = new AccessChecks(lessor);
     }
 
@@ -72,7 +75,10 @@ final class CommandApplier {
             ResponseBudget room,
             int keyspace) {
         Keyspace state = batch.keyspace(keyspace);
-        Refusal forbidden = ImportOperations.refusal(state, command);
+        Refusal forbidden = ResidenceOperations.fence(state, command);
+        if (forbidden == null) {
+            forbidden = ImportOperations.refusal(state, command);
+        }
         if (forbidden == null) {
             forbidden = AlarmOperations.refusal(state.alarms(), command);
         }
@@ -97,6 +103,7 @@ final class CommandApplier {
             case AUTH -> authOperations.apply(batch, keyspace, command.getAuth(), position.index());
             case BACKUP_MARK -> mark(batch, keyspace, command.getBackupMark());
             case IMPORT_STEP -> imports.apply(batch, keyspace, command.getImportStep());
+            case RESIDENCE_STEP -> residences.apply(batch, keyspace, command.getResidenceStep());
             case CHANGE_MEMBERS ->
                     MemberOperations.change(
                             batch, command.getChangeMembers(), batch.keyspace(keyspace).revision());

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,7 @@ final class EntryApplier {
     private final CommandApplier applier;
     private final SweepLimits limits;
     private final WriteBuffer buffer;
+    private final IntConsumer erasing;
 
     /// Whether the store contains its format version. The first entry that writes to it adds that.
     private boolean marked;
@@ -65,6 +67,9 @@ final class EntryApplier {
     /// partly applied by an earlier process.
     private boolean begun;
 
+    /// Creates the applier of an open store.
+    ///
+    /// @param erasing is called with a keyspace right before the batch that erases it is written
     EntryApplier(
             RocksStore store,
             HeaderCache headers,
@@ -72,7 +77,9 @@ final class EntryApplier {
             KeyCounts counts,
             SweepLimits limits,
             ResponseHeaders responseHeaders,
-            TokenListener tokens) {
+            TokenListener tokens,
+            IntConsumer erasing) {
+        this.erasing = erasing;
         this.store = store;
         this.headers = headers;
         this.records = records;
@@ -253,10 +260,15 @@ final class EntryApplier {
             StoreMetadata after = entry.finish(position.term(), position.index());
             operations = operations.plus(entry.operations());
             after.complete(buffer, !marked, parted);
-            counts.write(buffer);
+            write();
             marked = true;
             compactions.putAll(entry.compactions());
             return new Applied(after, entry.changes(), entry.untold(), compactions, outcomes);
+        }
+
+        private void write() {
+            entry.erased().forEach(erasing::accept);
+            counts.write(buffer);
         }
 
         /// Writes the batch so far if it is large. An entry is never split before a tick, because
@@ -268,7 +280,7 @@ final class EntryApplier {
             }
             StoreMetadata soFar = entry.finishPart(position.index(), commands);
             operations = operations.plus(entry.operations());
-            counts.write(buffer);
+            write();
             compactions.putAll(entry.compactions());
             lessor.entryEnded();
             parted = true;

@@ -16,6 +16,7 @@ import io.lattice.statemachine.transfer.HistoryOrder;
 import io.lattice.statemachine.transfer.UserRecords;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the steps that copy a history into a keyspace, and keeps clients' commands away from the
@@ -50,6 +51,7 @@ final class ImportOperations {
             case LEASE_RENEW,
                     ALARM,
                     IMPORT_STEP,
+                    RESIDENCE_STEP,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
                     RAISE_LEVEL,
@@ -85,6 +87,9 @@ final class ImportOperations {
                     ? null
                     : Refusal.IMPORT_CONFLICT;
         }
+        if (known.getMove().getRunning()) {
+            return Refusal.IMPORT_CONFLICT;
+        }
         if (!before.isUnused()
                 || before.compactRevision() != Revision.NEVER_COMPACTED
                 || lessor.count(before.id()) > 0) {
@@ -98,6 +103,8 @@ final class ImportOperations {
                 before.id(),
                 Residence.newBuilder()
                         .setState(Residence.State.ARRIVING)
+                        .setSince(known.getSince())
+                        .setMove(known.getMove())
                         .setSource(source)
                         .setPosition(arrive.getPosition())
                         .build());
@@ -119,27 +126,38 @@ final class ImportOperations {
                             && append.getImporter() == known.getImporter();
             return repeated ? null : Refusal.IMPORT_CONFLICT;
         }
-        HistoryOrder order =
-                new HistoryOrder(
-                        new Revision(known.getChangeRevision(), known.getChangeSub()),
-                        before.revision());
+        Residence.Builder after = known.toBuilder().setImporter(append.getImporter());
         if (isLong(append.getPosition())
-                || !append.getRecordsList().stream().allMatch(order::accepts)) {
+                || !append(batch, before, append.getRecordsList(), after)) {
             return Refusal.BAD_IMPORT;
-        }
-        Residence.Builder after =
-                known.toBuilder()
-                        .setImports(known.getImports() + 1)
-                        .setImporter(append.getImporter());
-        for (HistoryRecord record : append.getRecordsList()) {
-            store(batch, before.id(), record, after);
-            after.setWhole(record.hasBoundary());
         }
         if (!append.getPosition().isEmpty()) {
             after.setPosition(append.getPosition());
         }
         batch.setResidence(before.id(), after.build());
         return null;
+    }
+
+    /// Stores records as the next import, and notes the progress in `residence`. Returns false and
+    /// changes nothing unless the records continue the keyspace's history.
+    boolean append(
+            EntryBatch batch,
+            Keyspace before,
+            List<HistoryRecord> records,
+            Residence.Builder residence) {
+        HistoryOrder order =
+                new HistoryOrder(
+                        new Revision(residence.getChangeRevision(), residence.getChangeSub()),
+                        before.revision());
+        if (!records.stream().allMatch(order::accepts)) {
+            return false;
+        }
+        residence.setImports(residence.getImports() + 1);
+        for (HistoryRecord record : records) {
+            store(batch, before.id(), record, residence);
+            residence.setWhole(record.hasBoundary());
+        }
+        return true;
     }
 
     private void store(

@@ -74,13 +74,19 @@ public final class StateStore implements AutoCloseable {
                         counts,
                         sweepLimits,
                         responseHeaders,
-                        tokens);
+                        tokens,
+                        this::forget);
         this.applied = new LogPosition(state.term(), state.index());
         this.compactor = new Compactor(store, state, this::writes);
         this.counts.start();
         this.published = new ReadView(store.snapshot(), records, state, counts.newest());
         watches.restart(state);
         tokens.lost();
+    }
+
+    private void forget(int keyspace) {
+        compactor.forget(keyspace);
+        counts.newest().past().compacted(keyspace, Long.MAX_VALUE);
     }
 
     private long writes() {
@@ -274,7 +280,7 @@ public final class StateStore implements AutoCloseable {
 
     /// Returns a future that completes once the history freed by a compaction at `revision` is
     /// durably deleted. A client's `physical` compaction waits for this. Call it after the
-    /// compaction has been applied. It does not wait for history that the backup holds.
+    /// compaction has been applied. It does not wait for history that a hold keeps.
     public CompletableFuture<Void> compacted(int keyspace, long revision) {
         Keyspace known = keyspaces().get(keyspace);
         return compactor.finished(

@@ -17,11 +17,15 @@ public final class FeatureLevel {
     /// The level from which the log may hold the leader's time, backup marks and imports.
     public static final int BACKUPS = 2;
 
+    /// The level from which tenants may be created, moved and erased through the log, and nodes
+    /// relay calls and keep a catalog.
+    public static final int TENANTS = 3;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return BACKUPS;
+        return TENANTS;
     }
 }

@@ -2,6 +2,7 @@ package io.lattice.statemachine.keyspace;
 
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.auth.AuthState;
 import java.util.List;
@@ -17,7 +18,7 @@ import java.util.List;
 /// @param auth the users and roles
 /// @param markedSecond the second of the newest time mark, or 0 if there is none
 /// @param backup the progress of the continuous backup
-/// @param residence whether the keyspace serves clients or is being imported
+/// @param residence whether this group serves the keyspace, and the progress of an import or a move
 public record Keyspace(
         int id,
         long revision,
@@ -55,13 +56,52 @@ public record Keyspace(
         return residence.getState() == Residence.State.ARRIVING;
     }
 
+    /// Returns whether the keyspace belongs to this group. It may still be frozen or arriving.
+    public boolean isResident() {
+        return isResident(residence);
+    }
+
+    /// Returns whether a residence is that of a keyspace that belongs to its group.
+    public static boolean isResident(Residence residence) {
+        return switch (residence.getState()) {
+            case SERVING, ARRIVING, FROZEN -> true;
+            case GONE, INCOMING, UNRECOGNIZED -> false;
+        };
+    }
+
+    /// Returns whether the keyspace belongs to this group, and came no earlier than at a routing
+    /// epoch. This is false on a replica that has not applied the arrival yet.
+    public boolean isResidentSince(long epoch) {
+        return isResident() && residence.getSince() >= epoch;
+    }
+
+    /// Returns whether the group applies the tenant's commands.
+    public boolean isServing() {
+        return residence.getState() == Residence.State.SERVING;
+    }
+
     /// Returns the revision up to which compacted history may leave the disk. It is the compact
-    /// revision, unless the backup's hold is lower.
+    /// revision, unless the hold of the backup or of a move is lower.
     public long releasedRevision() {
-        return backup.getHeld() ? Math.min(compactRevision, backup.getRevision()) : compactRevision;
+        long released =
+                backup.getHeld()
+                        ? Math.min(compactRevision, backup.getRevision())
+                        : compactRevision;
+        Move move = residence.getMove();
+        return move.getRunning() ? Math.min(released, move.getHold()) : released;
     }
 
     /// Returns whether the backup's hold keeps compacted history on disk.
+    public boolean backupHoldsHistory() {
+        return backup.getHeld() && backup.getRevision() < compactRevision;
+    }
+
+    /// Returns the highest routing epoch that a residence knows of.
+    public static long highestEpoch(Residence residence) {
+        return Math.max(residence.getSince(), residence.getMove().getEpoch());
+    }
+
+    /// Returns whether a hold keeps compacted history on disk.
     public boolean holdsCompactedHistory() {
         return releasedRevision() < compactRevision;
     }

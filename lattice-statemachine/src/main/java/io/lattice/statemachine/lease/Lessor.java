@@ -4,6 +4,7 @@ import io.lattice.proto.command.LeaseTick;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.KeySpans;
 import io.lattice.statemachine.auth.Requester;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.mvcc.EntryBatch;
@@ -15,6 +16,7 @@ import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +47,10 @@ public final class Lessor {
     /// How long an imported lease is kept before it is checked for keys. Nobody renews it, so it
     /// ends only once it has none.
     private static final long IMPORTED_SECONDS = 3_600;
+
+    /// The time that a lease gets on top of what it has left when its keyspace moves. Its holder
+    /// cannot renew it during the pause, and then has to reconnect.
+    private static final long MOVE_GRACE_MS = 2_000;
 
     private final Map<LeaseId, Lease> leases = new HashMap<>();
     private final ExpiryQueue queue = new ExpiryQueue();
@@ -142,25 +148,72 @@ public final class Lessor {
         LeaseId leaseId = new LeaseId(keyspace, id);
         Lease known = leases.get(leaseId);
         if (known == null || known.ttlSeconds() != ttlSeconds) {
-            replace(batch, leaseId, ttlSeconds, Math.max(ttlSeconds, IMPORTED_SECONDS));
+            replace(
+                    batch,
+                    leaseId,
+                    ttlSeconds,
+                    deadlineMs(batch, Math.max(ttlSeconds, IMPORTED_SECONDS)));
         }
     }
 
     /// Starts the TTL of all imported leases of a keyspace.
     public void startImported(EntryBatch batch, int keyspace) {
-        leases.values().stream()
-                .filter(lease -> lease.id().keyspace() == keyspace)
-                .toList()
-                .forEach(lease ->
-                        replace(batch, lease.id(), lease.ttlSeconds(), lease.ttlSeconds()));
+        for (Lease lease : of(keyspace)) {
+            replace(batch, lease.id(), lease.ttlSeconds(), deadlineMs(batch, lease.ttlSeconds()));
+        }
     }
 
-    private void replace(EntryBatch batch, LeaseId id, long ttlSeconds, long leftSeconds) {
+    /// Sets a lease of a keyspace that is moving in, with the time that it has left in the source.
+    ///
+    /// @param ttlSeconds 0 removes the lease and leaves its keys alone
+    public void moveIn(EntryBatch batch, int keyspace, long id, long ttlSeconds, long leftMs) {
+        LeaseId leaseId = new LeaseId(keyspace, id);
+        Lease known = leases.get(leaseId);
+        if (ttlSeconds > 0) {
+            replace(
+                    batch,
+                    leaseId,
+                    ttlSeconds,
+                    batch.leaseClock().deadlineMs(leftMs + MOVE_GRACE_MS));
+        } else if (known != null) {
+            drop(batch, known);
+        }
+    }
+
+    /// Postpones the deadlines of a keyspace's leases, which could not be renewed for a while.
+    public void postpone(EntryBatch batch, int keyspace, long millis) {
+        for (Lease lease : of(keyspace)) {
+            lease.extendTo(lease.deadlineMs() + millis);
+            store(batch, lease);
+        }
+    }
+
+    /// Removes all leases of a keyspace and leaves their keys alone.
+    public void dropAll(EntryBatch batch, int keyspace) {
+        List<Lease> dropped = of(keyspace);
+        for (Lease lease : dropped) {
+            keys.writers().forget(lease.id());
+            remove(lease);
+        }
+        if (!dropped.isEmpty()) {
+            batch.dropLeases(keyspace);
+        }
+    }
+
+    private List<Lease> of(int keyspace) {
+        return count(keyspace) == 0
+                ? List.of()
+                : leases.values().stream()
+                        .filter(lease -> lease.id().keyspace() == keyspace)
+                        .toList();
+    }
+
+    private void replace(EntryBatch batch, LeaseId id, long ttlSeconds, long deadlineMs) {
         Lease known = leases.get(id);
         if (known != null) {
             remove(known);
         }
-        Lease lease = new Lease(id, new LeaseRecord(ttlSeconds, deadlineMs(batch, leftSeconds)));
+        Lease lease = new Lease(id, new LeaseRecord(ttlSeconds, deadlineMs));
         add(lease);
         store(batch, lease);
     }
@@ -206,13 +259,16 @@ public final class Lessor {
 
     /// Revokes a lease and returns the number of deleted keys.
     private int revoke(EntryBatch batch, Lease lease) {
-        LeaseId id = lease.id();
-        int deleted = deleteKeys(batch, id);
-        batch.dropLease(id.keyspace(), id.id());
-        keys.writers().forget(id);
-        remove(lease);
+        int deleted = deleteKeys(batch, lease.id());
+        drop(batch, lease);
         Count.LEASES_REVOKED.increment();
         return deleted;
+    }
+
+    private void drop(EntryBatch batch, Lease lease) {
+        batch.dropLease(lease.id().keyspace(), lease.id().id());
+        keys.writers().forget(lease.id());
+        remove(lease);
     }
 
     private void remove(Lease lease) {
@@ -225,8 +281,13 @@ public final class Lessor {
 
     /// Handles a lease whose deadline has passed, and returns the number of deleted keys.
     private int expire(EntryBatch batch, Lease lease) {
-        if (batch.keyspace(lease.id().keyspace()).isArriving() && keys.mayHaveKeys(lease.id())) {
-            lease.extendTo(deadlineMs(batch, IMPORTED_SECONDS));
+        Keyspace keyspace = batch.keyspace(lease.id().keyspace());
+        if (keyspace.isArriving() ? keys.mayHaveKeys(lease.id()) : !keyspace.isServing()) {
+            // Deleting the keys would add a revision that the keyspace does not have elsewhere.
+            lease.extendTo(
+                    keyspace.isArriving()
+                            ? deadlineMs(batch, IMPORTED_SECONDS)
+                            : batch.leaseClock().deadlineMs(MOVE_GRACE_MS));
             store(batch, lease);
             return 0;
         }

@@ -16,6 +16,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +66,11 @@ public final class Compactor implements AutoCloseable {
     private final Map<Integer, Long> finished = new HashMap<>();
     private final List<Waiter> waiters = new ArrayList<>();
     private boolean behind;
+
+    /// The keyspace that the thread is compacting, and whether it has to abandon that work.
+    private @Nullable Integer working;
+
+    private boolean abandoning;
     private boolean closing;
     private volatile @Nullable Throwable failure;
 
@@ -124,6 +130,24 @@ public final class Compactor implements AutoCloseable {
         return done;
     }
 
+    /// Forgets a keyspace that is about to be erased, and waits for the end of a batch in flight.
+    /// That batch would otherwise store its progress after the erasure.
+    public void forget(int keyspace) {
+        List<Waiter> served;
+        synchronized (lock) {
+            while (Objects.equals(working, keyspace) && failure == null) {
+                abandoning = true;
+                lock.notifyAll();
+                await(0);
+            }
+            targets.remove(keyspace);
+            finished.remove(keyspace);
+            served = waiters.stream().filter(waiter -> waiter.keyspace == keyspace).toList();
+            waiters.removeAll(served);
+        }
+        served.forEach(waiter -> waiter.done.complete(null));
+    }
+
     /// Returns the exception that ended the background thread, or null. The apply thread checks
     /// this before each entry and ends the process, because a store that fails for one thread
     /// cannot be trusted by another.
@@ -164,6 +188,8 @@ public final class Compactor implements AutoCloseable {
                         run.succeed();
                         finish(keyspace, target);
                     }
+                } finally {
+                    stopWorking();
                 }
                 completeWaiters();
                 task = awaitWork();
@@ -190,6 +216,7 @@ public final class Compactor implements AutoCloseable {
                 }
                 if (!targets.isEmpty()) {
                     Map.Entry<Integer, Long> first = targets.entrySet().iterator().next();
+                    working = first.getKey();
                     return Map.entry(first.getKey(), first.getValue());
                 }
             }
@@ -197,7 +224,7 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /// Compacts a keyspace up to `target`. Returns false if closing interrupted the work.
+    /// Compacts a keyspace up to `target`. Returns false if the work was abandoned.
     private boolean compact(int keyspace, long target) {
         Revision next = new Revision(Math.max(0, mark(keyspace)), 0);
         byte[] end = KeyCodec.event(keyspace, target + 1, 0);
@@ -278,6 +305,17 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
+    private void stopWorking() {
+        synchronized (lock) {
+            if (abandoning) {
+                targets.remove(working);
+            }
+            working = null;
+            abandoning = false;
+            lock.notifyAll();
+        }
+    }
+
     private void completeWaiters() {
         List<Waiter> served = new ArrayList<>();
         synchronized (lock) {
@@ -315,25 +353,25 @@ public final class Compactor implements AutoCloseable {
         failed.forEach(waiter -> waiter.done.completeExceptionally(cause));
     }
 
-    /// Pauses for at most the given time, and returns false if the compactor is closing.
+    /// Pauses for at most the given time, and returns false if the work has to be abandoned.
     private boolean pause(long nanos) {
         synchronized (lock) {
-            if (nanos > 0 && !closing && !behind) {
+            if (nanos > 0 && !closing && !abandoning && !behind) {
                 await(Math.ceilDiv(nanos, TimeUnit.MILLISECONDS.toNanos(1)));
             }
-            return !closing;
+            return !closing && !abandoning;
         }
     }
 
     /// Waits on the lock, which the caller holds.
     ///
     /// @param millis the longest wait, or 0 for no limit
-    @SuppressWarnings("WaitNotInLoop") // A pause may end early, and the other caller loops.
+    @SuppressWarnings("WaitNotInLoop") // A pause may end early, and the other callers loop.
     private void await(long millis) {
         try {
             lock.wait(millis);
         } catch (InterruptedException e) {
-            throw new IllegalStateException("the compactor's thread was interrupted", e);
+            throw new IllegalStateException("the wait for the compactor was interrupted", e);
         }
     }
 

@@ -21,9 +21,14 @@ import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.StoreReader;
 import io.lattice.statemachine.storage.WriteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Collects all changes of one Raft log entry for a single atomic write to the store. An entry can
@@ -41,6 +46,9 @@ public final class EntryBatch {
     /// deletion is reported to watchers directly.
     static final int CHANGES_MAX = 100_000;
 
+    /// The limit on the bytes of the keys that one step of an erasure deletes.
+    private static final int ERASED_BYTES_MAX = 1 << 20;
+
     private final WriteBuffer buffer;
     private final Overlay overlay;
     private final StoreMetadata before;
@@ -49,6 +57,7 @@ public final class EntryBatch {
     private final long second;
     private final Map<Integer, Keyspace> changed = new HashMap<>();
     private final Map<Integer, Long> compactions = new HashMap<>();
+    private final Set<Integer> erased = new HashSet<>();
     private Map<String, PublishMember> members;
     private AgreedMembers agreedMembers;
     private int featureLevel;
@@ -205,9 +214,55 @@ public final class EntryBatch {
         }
     }
 
-    /// Sets the residence, which takes effect for the next command.
+    /// Sets the residence, which takes effect for the next command. The [Compactor] later deletes
+    /// the history that the end of a move releases.
     public void setResidence(int keyspace, Residence residence) {
         committed(keyspace(keyspace).withResidence(residence));
+        compactions.put(keyspace, keyspace(keyspace).compactRevision());
+    }
+
+    /// Deletes the next live keys of a keyspace that is being erased, without any history. Deleting
+    /// them one by one keeps the key counts, the caches and the keys of leases right.
+    ///
+    /// @param behind the last key that was deleted before, or empty
+    /// @return the last deleted key, or null if no key is left
+    public byte @Nullable [] eraseKeys(int keyspace, byte[] behind) {
+        setSweeps(sweeps().without(keyspace));
+        byte[] lower = behind.length == 0 ? KeyCodec.keyspaceStart(keyspace) : behind;
+        SequencedMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
+        long[] bytes = {0};
+        boolean[] full = {false};
+        overlay.scan(
+                KeyRange.between(lower, KeyCodec.keyspaceEnd(keyspace)),
+                VisibleKeys.LATEST,
+                RecordPart.HEADER,
+                (key, header) -> {
+                    found.put(key, header);
+                    bytes[0] += key.length;
+                    full[0] = found.size() >= limits.step() || bytes[0] >= ERASED_BYTES_MAX;
+                    return !full[0];
+                });
+        long revision = keyspace(keyspace).revision();
+        found.forEach((key, header) -> overlay.touch(key, header).change(null, revision));
+        return full[0] ? found.lastEntry().getKey() : null;
+    }
+
+    /// Deletes all that is left of a keyspace after [#eraseKeys] and [#dropLeases]. It is then as if
+    /// it had never been written to.
+    public void erase(int keyspace) {
+        for (Family family : List.of(Family.VERSIONS, Family.EVENTS, Family.META)) {
+            buffer.deleteRange(
+                    family, KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace));
+        }
+        erased.add(keyspace);
+        // Streams that are still open must not keep the erased events. They are ended soon.
+        leaveUntold(KeyRange.all(keyspace));
+        committed(Keyspace.empty(keyspace));
+    }
+
+    /// Returns the keyspaces that this batch erases.
+    public Set<Integer> erased() {
+        return erased;
     }
 
     /// Sets the backup mark. The [Compactor] later deletes the history that its hold releases.
@@ -306,6 +361,12 @@ public final class EntryBatch {
         buffer.delete(Family.LEASES, KeyCodec.lease(keyspace, lease));
     }
 
+    /// Deletes the records of all leases of a keyspace.
+    public void dropLeases(int keyspace) {
+        buffer.deleteRange(
+                Family.LEASES, KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace));
+    }
+
     /// Returns the unfinished sweeps (large deletions that are written in steps), after the
     /// commands applied so far.
     public Sweeps sweeps() {
@@ -377,7 +438,9 @@ public final class EntryBatch {
         Keyspaces keyspaces = before.keyspaces();
         for (Keyspace keyspace : changed.values()) {
             keyspaces = keyspaces.with(keyspace);
-            KeyspaceRecords.write(buffer, before.keyspace(keyspace.id()), keyspace);
+            int id = keyspace.id();
+            Keyspace stored = erased.contains(id) ? Keyspace.empty(id) : before.keyspace(id);
+            KeyspaceRecords.write(buffer, stored, keyspace);
         }
         boolean begunOrChanged = sweeps() != before.sweeps();
         Sweeps sweeps = begunOrChanged ? sweeps().steppedBefore(entry) : sweeps();

@@ -212,7 +212,7 @@ public record StoreMetadata(
     }
 
     /// Returns the revision up to which the compacted history of a keyspace may be removed. It is
-    /// below unfinished sweeps, and not above the backup's hold.
+    /// below unfinished sweeps, and not above a hold.
     public long droppable(int keyspace) {
         return sweeps.droppable(keyspace, keyspace(keyspace).releasedRevision());
     }

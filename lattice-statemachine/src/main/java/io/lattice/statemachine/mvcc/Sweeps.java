@@ -103,6 +103,15 @@ public final class Sweeps {
         return new Sweeps(List.copyOf(changed), stepped);
     }
 
+    /// Returns these sweeps without those of a keyspace.
+    Sweeps without(int keyspace) {
+        return concern(keyspace)
+                ? new Sweeps(
+                        all.stream().filter(sweep -> sweep.getKeyspace() != keyspace).toList(),
+                        stepped)
+                : this;
+    }
+
     /// Returns a copy that allows no more steps before the given entry. Otherwise a process that
     /// restarts after applying part of the entry would run steps that other replicas do not run.
     Sweeps steppedBefore(long entry) {

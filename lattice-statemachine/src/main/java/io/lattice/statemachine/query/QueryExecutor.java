@@ -9,6 +9,7 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.Cursor;
@@ -123,6 +124,10 @@ public final class QueryExecutor {
             long before,
             long sortBytesMax,
             BooleanSupplier stopped) {
+        if (!view.keyspaces().get(keyspace).isResident()) {
+            // The write was applied, so it must not be reported as fenced.
+            throw new RefusalException(Refusal.ANSWER_LOST);
+        }
         KeyReader reader = new StoppableReader(view.keyspace(keyspace), stopped);
         try {
             return AppliedAnswer.of(reader, command, before, headers, sortBytesMax);
@@ -263,11 +268,15 @@ public final class QueryExecutor {
         }
     }
 
-    /// Checks that a keyspace is not being imported.
+    /// Checks that a keyspace belongs to this group, and is not being imported.
     ///
-    /// @throws RefusalException if it is
+    /// @throws RefusalException otherwise
     public void requireServing(int keyspace) {
-        if (view.keyspaces().get(keyspace).isArriving()) {
+        Keyspace state = view.keyspaces().get(keyspace);
+        if (!state.isResident()) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+        if (state.isArriving()) {
             throw new RefusalException(Refusal.ARRIVING);
         }
     }

@@ -17,6 +17,7 @@ public final class WriteBuffer {
     private static final int COUNT_AT = 8;
     private static final byte TAG_DELETE = 0x4;
     private static final byte TAG_PUT = 0x5;
+    private static final byte TAG_DELETE_RANGE = 0xE;
     private static final int VARINT_BYTES = 5;
     private static final int SHRINK_ABOVE_BYTES = 4 << 20;
     private static final int INITIAL_BYTES = 64 << 10;
@@ -54,6 +55,15 @@ public final class WriteBuffer {
     public void delete(Family family, byte[] key) {
         reserve(key.length);
         appendTagAndKey(TAG_DELETE, family, key);
+    }
+
+    /// Removes the keys in `[lower, upper)`, including those that this batch has set so far.
+    public void deleteRange(Family family, byte[] lower, byte[] upper) {
+        reserve(lower.length + upper.length);
+        appendTagAndKey(TAG_DELETE_RANGE, family, lower);
+        appendVarint(upper.length);
+        System.arraycopy(upper, 0, bytes, length, upper.length);
+        length += upper.length;
     }
 
     /// Returns the number of writes collected.

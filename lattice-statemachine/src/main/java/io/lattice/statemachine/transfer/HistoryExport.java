@@ -17,6 +17,7 @@ import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Passes the history of one keyspace in a view to a sink, with memory that does not depend on the
@@ -47,22 +48,47 @@ public final class HistoryExport {
     /// Passes the stored changes from a revision on, with their time marks. They are complete only
     /// above the revision up to which the store has removed compacted history.
     public void changes(long from) throws IOException {
+        var _ = changes(from, view.revision(keyspace), true, () -> false);
+    }
+
+    /// Passes the changes of a range of revisions like [#changes(long)], but without the TTLs of
+    /// their leases. Returns whether it has passed them all.
+    ///
+    /// @param to the last revision
+    /// @param enough is asked between two revisions, and stops the export by returning true
+    public boolean changesWithoutLeases(long from, long to, BooleanSupplier enough)
+            throws IOException {
+        return changes(from, to, false, enough);
+    }
+
+    private boolean changes(long from, long to, boolean withTtls, BooleanSupplier enough)
+            throws IOException {
+        long[] passed = {from};
+        boolean[] whole = {true};
         try (TimeMarks marks = new TimeMarks(view.stored(), keyspace)) {
             nextMark = marks.from(from);
             view.passChanges(
                     keyspace,
                     from,
-                    view.revision(keyspace),
+                    to,
                     (at, key, record) -> {
+                        if (at.main() != passed[0] && enough.getAsBoolean()) {
+                            whole[0] = false;
+                            return false;
+                        }
+                        passed[0] = at.main();
                         try {
                             marksUpTo(marks, at.main());
-                            change(at, key, record);
+                            change(at, key, record, withTtls);
                         } catch (IOException e) {
                             throw new UncheckedIOException(e);
                         }
                         return true;
                     });
-            marksUpTo(marks, view.revision(keyspace));
+            if (whole[0]) {
+                marksUpTo(marks, to);
+            }
+            return whole[0];
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
@@ -76,9 +102,11 @@ public final class HistoryExport {
         }
     }
 
-    private void change(Revision at, byte[] key, byte[] record) throws IOException {
+    private void change(Revision at, byte[] key, byte[] record, boolean withTtl)
+            throws IOException {
         KeyChange.Builder change = PortableChanges.of(at, key, record);
-        LeaseReader.Status lease = change.getLease() == 0 ? null : leases.find(change.getLease());
+        LeaseReader.Status lease =
+                withTtl && change.getLease() != 0 ? leases.find(change.getLease()) : null;
         if (lease != null) {
             change.setLeaseTtl(lease.grantedSeconds());
         }

@@ -8,7 +8,8 @@ public final class UserRecords {
 
     private UserRecords() {}
 
-    static Users record(AuthState auth) {
+    /// Returns the record that carries these users and roles.
+    public static Users record(AuthState auth) {
         return Users.newBuilder()
                 .setEnabled(auth.enabled())
                 .setRevision(auth.revision())

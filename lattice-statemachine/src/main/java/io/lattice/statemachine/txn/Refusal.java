@@ -46,6 +46,15 @@ public enum Refusal {
     ARRIVING(
             Code.UNAVAILABLE,
             "lattice: the tenant is being restored or is a standby: it serves no clients yet"),
+    /// The group does not apply the tenant's commands, or does not have the tenant. The request has
+    /// left no trace, so it may be sent again.
+    FENCED(
+            Code.UNAVAILABLE,
+            "lattice: the tenant is moving to another group, or has left this one"),
+
+    /// A step of creating, moving or erasing a tenant does not fit the tenant's residence.
+    STALE_STEP(Code.ABORTED, "lattice: the step is outdated: the tenant's residence has changed"),
+
     /// An import was to begin in a tenant that has data.
     NOT_EMPTY(
             Code.FAILED_PRECONDITION,
@@ -137,6 +146,7 @@ public enum Refusal {
         private static final int PERMISSION_DENIED = 7;
         private static final int RESOURCE_EXHAUSTED = 8;
         private static final int FAILED_PRECONDITION = 9;
+        private static final int ABORTED = 10;
         private static final int OUT_OF_RANGE = 11;
         private static final int UNIMPLEMENTED = 12;
         private static final int UNAVAILABLE = 14;

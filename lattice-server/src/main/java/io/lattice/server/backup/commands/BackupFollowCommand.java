@@ -6,6 +6,8 @@ import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.Standby;
 import io.lattice.server.backup.restore.TenantRestore;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.terminal.ClusterConnection;
+import io.lattice.server.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Map;

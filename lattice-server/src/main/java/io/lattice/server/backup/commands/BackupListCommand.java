@@ -4,6 +4,7 @@ import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.terminal.Table;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.util.Map;

@@ -4,6 +4,7 @@ import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.time.Duration;

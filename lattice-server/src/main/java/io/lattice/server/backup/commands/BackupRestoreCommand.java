@@ -5,12 +5,14 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
 import io.lattice.server.backup.restore.Importer;
-import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.backup.restore.Restore;
 import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
 import io.lattice.server.backup.restore.TenantRestore;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.terminal.ClusterConnection;
+import io.lattice.server.terminal.Progress;
+import io.lattice.server.terminal.ProgressBar;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -112,7 +114,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--single-group",
             description =
-                    "With --data-dir: put all tenants into one group, for a cluster without a control plane.")
+                    "With --data-dir: put all tenants into one group, and leave the catalog out.")
     private boolean singleGroup;
 
     @Option(
@@ -226,7 +228,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
             return List.of(archive.onlyTenant(tenant));
         }
         List<String> all = archive.tenants(tenant);
-        List<String> wanted = all.stream().filter(name -> !skipped.contains(name)).toList();
+        // The catalog would place the tenants in their former groups.
+        List<String> wanted =
+                all.stream()
+                        .filter(name -> !skipped.contains(name))
+                        .filter(name -> !(singleGroup && name.equals(StandaloneManifest.CATALOG)))
+                        .toList();
         if (!all.containsAll(skipped) || wanted.isEmpty()) {
             throw new IOException(
                     "--skip-tenant: found %s; allowed some of %s, but not all"

@@ -4,6 +4,8 @@ import com.google.protobuf.util.JsonFormat;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.terminal.ClusterConnection;
+import io.lattice.server.terminal.Table;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.mvcc.TimeMarks;

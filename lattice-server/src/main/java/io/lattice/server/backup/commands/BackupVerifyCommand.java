@@ -3,6 +3,7 @@ package io.lattice.server.backup.commands;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Verification;
+import io.lattice.server.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Map;

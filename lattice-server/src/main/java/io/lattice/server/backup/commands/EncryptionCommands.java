@@ -1,5 +1,6 @@
 package io.lattice.server.backup.commands;
 
+import io.lattice.server.terminal.ParentCommand;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -26,11 +27,11 @@ final class EncryptionCommands {
             name = "keyring",
             description = "Commands about the file with the keys of encrypted backups.",
             synopsisSubcommandLabel = "COMMAND")
-    private static final class Keyrings extends BackupCommands.Parent {}
+    private static final class Keyrings extends ParentCommand {}
 
     @Command(
             name = "encryption",
             description = "Commands that rotate the key of encrypted backups.",
             synopsisSubcommandLabel = "COMMAND")
-    private static final class Encryption extends BackupCommands.Parent {}
+    private static final class Encryption extends ParentCommand {}
 }

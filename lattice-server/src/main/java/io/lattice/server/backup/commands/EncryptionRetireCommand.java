@@ -4,6 +4,7 @@ import io.lattice.server.backup.keyring.Keyring;
 import io.lattice.server.backup.keyring.KeyringFile;
 import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

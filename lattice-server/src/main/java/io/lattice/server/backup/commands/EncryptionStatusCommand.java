@@ -4,6 +4,8 @@ import io.lattice.server.backup.keyring.Keyring;
 import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.config.BackupConfig;
+import io.lattice.server.terminal.ProgressBar;
+import io.lattice.server.terminal.Table;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.restore.Archive;
-import io.lattice.server.backup.restore.Progress;
+import io.lattice.server.terminal.Progress;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.io.InputStream;

@@ -6,11 +6,13 @@ import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +43,10 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
 
     /// Returns the named tenant, or else the only one.
     public String onlyTenant(@Nullable String name) throws IOException {
-        List<String> tenants = tenants(name);
+        List<String> tenants = new ArrayList<>(tenants(name));
+        if (tenants.size() > 1) {
+            tenants.remove(StandaloneManifest.CATALOG);
+        }
         if (tenants.size() > 1) {
             throw new IOException(
                     "--tenant: found nothing; allowed one that the backup has: "

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.storage.FileTrees;

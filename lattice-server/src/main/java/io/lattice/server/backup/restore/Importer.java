@@ -9,6 +9,7 @@ import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.PortableChanges;
 import io.lattice.statemachine.transfer.HistoryExport;

@@ -10,6 +10,7 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.keyspace.Keyspace;

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;

@@ -3,6 +3,7 @@ package io.lattice.server.backup.restore;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.mvcc.HistoryWriter;

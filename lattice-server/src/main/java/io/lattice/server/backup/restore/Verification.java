@@ -8,6 +8,7 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.terminal.Progress;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;

@@ -75,7 +75,7 @@ public final class BackupShipper implements AutoCloseable {
             GroupHandle group = tenant.group();
             if (group.view().isReadyLeader()
                     && group.has(FeatureLevel.BACKUPS)
-                    && !tenant.state().isArriving()) {
+                    && tenant.state().isServing()) {
                 long term = group.view().term();
                 led.add(tenant.tenant().name());
                 shippers.compute(

@@ -1,8 +1,8 @@
 package io.lattice.server.backup.undo;
 
-import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
+import io.lattice.server.terminal.Progress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

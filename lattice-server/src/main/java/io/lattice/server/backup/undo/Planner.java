@@ -2,8 +2,8 @@ package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
 import io.lattice.proto.mvccpb.KeyValue;
-import io.lattice.server.backup.restore.Progress;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.terminal.Progress;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

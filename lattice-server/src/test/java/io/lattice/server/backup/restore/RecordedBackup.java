@@ -15,6 +15,7 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.S3Options;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import io.lattice.statemachine.mvcc.ReadView;

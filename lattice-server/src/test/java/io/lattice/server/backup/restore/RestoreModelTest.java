@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.Seeds;
 import io.lattice.statemachine.apply.ModelRequests;
 import io.lattice.statemachine.apply.ReferenceKeyspace;

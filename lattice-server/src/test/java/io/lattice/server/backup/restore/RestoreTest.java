@@ -14,6 +14,7 @@ import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Upload;
+import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.SweepLimits;

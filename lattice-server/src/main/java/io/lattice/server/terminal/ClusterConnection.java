@@ -1,8 +1,9 @@
-package io.lattice.server.backup.commands;
+package io.lattice.server.terminal;
 
 import com.google.common.base.Splitter;
 import com.google.common.base.Strings;
 import io.lattice.gateway.wire.HostPort;
+import io.lattice.proto.command.Login;
 import io.lattice.server.client.ClusterAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Spec;
 
 /// The options with which a command connects to a cluster. They are etcdctl's, and default to its
 /// environment variables.
-final class ClusterConnection {
+public final class ClusterConnection {
 
     private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
@@ -77,7 +78,7 @@ final class ClusterConnection {
     /// Returns the address of the cluster.
     ///
     /// @param tenant the tenant to name in each call, or null for that of `--as-tenant`
-    ClusterAddress address(Map<String, String> environment, @Nullable String tenant) {
+    public ClusterAddress address(Map<String, String> environment, @Nullable String tenant) {
         Path trusted = path("--cacert", orVariable(ca, environment, "CACERT"));
         Path chain = path("--cert", orVariable(certificate, environment, "CERT"));
         Path chainKey = path("--key", orVariable(key, environment, "KEY"));

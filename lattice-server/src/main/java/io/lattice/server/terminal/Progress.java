@@ -1,4 +1,4 @@
-package io.lattice.server.backup.restore;
+package io.lattice.server.terminal;
 
 import java.io.FilterInputStream;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.lattice.server.backup.commands;
+package io.lattice.server.terminal;
 
 import com.google.common.base.Strings;
 import java.io.PrintWriter;
@@ -8,19 +8,19 @@ import java.util.List;
 import java.util.Locale;
 
 /// Prints rows of text in aligned columns.
-final class Table {
+public final class Table {
 
     private final List<List<String>> rows = new ArrayList<>();
 
-    Table(String... heads) {
+    public Table(String... heads) {
         add((Object[]) heads);
     }
 
-    void add(Object... cells) {
+    public void add(Object... cells) {
         rows.add(Arrays.stream(cells).map(String::valueOf).toList());
     }
 
-    void print(PrintWriter out) {
+    public void print(PrintWriter out) {
         int[] widths = new int[rows.getFirst().size()];
         Arrays.setAll(
                 widths,
@@ -35,7 +35,7 @@ final class Table {
     }
 
     /// Prints a size with a decimal unit.
-    static String bytes(long bytes) {
+    public static String bytes(long bytes) {
         List<String> units = List.of("B", "KB", "MB", "GB", "TB");
         int unit = (int) Math.min(units.size() - 1, Math.log10(Math.max(1, (double) bytes)) / 3);
         return unit == 0

@@ -1,4 +1,4 @@
-package io.lattice.server.backup.commands;
+package io.lattice.server.terminal;
 
 import java.io.BufferedReader;
 import java.io.Console;
@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /// The option `--yes`, and the question that is asked without it.
-final class Confirmation {
+public final class Confirmation {
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec = CommandSpec.create();
@@ -24,7 +24,7 @@ final class Confirmation {
     private boolean yes;
 
     /// Asks like [#require], but takes no answer from a pipe or a file.
-    void requireAtTerminal(String question) throws IOException {
+    public void requireAtTerminal(String question) throws IOException {
         if (!yes && !isAtTerminal()) {
             throw new IOException(
                     "nothing was changed: found no terminal to ask at; allowed a terminal, or the option --yes");
@@ -32,15 +32,29 @@ final class Confirmation {
         require(question);
     }
 
+    /// Asks for a name to be typed, unless `--yes` is given.
+    ///
+    /// @throws IOException unless the answer is that name
+    public void requireName(String question, String name) throws IOException {
+        if (!yes && !ask(question + " ", "the name").equals(name)) {
+            throw new IOException("nothing was changed: found another name; allowed " + name);
+        }
+    }
+
     /// Asks a question on the standard input, unless `--yes` is given.
     ///
     /// @throws IOException unless the answer is yes
-    void require(String question) throws IOException {
-        if (yes) {
-            return;
+    public void require(String question) throws IOException {
+        if (!yes
+                && !Set.of("y", "yes")
+                        .contains(ask(question + " [y/N] ", "y").toLowerCase(Locale.ROOT))) {
+            throw new IOException("nothing was changed");
         }
+    }
+
+    private String ask(String prompt, String allowed) throws IOException {
         PrintWriter out = spec.commandLine().getOut();
-        out.print(question + " [y/N] ");
+        out.print(prompt);
         out.flush();
         String answer =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
@@ -48,16 +62,15 @@ final class Confirmation {
         if (answer == null) {
             out.println();
             throw new IOException(
-                    "nothing was changed: found no answer; allowed y, or the option --yes");
+                    "nothing was changed: found no answer; allowed %s, or the option --yes"
+                            .formatted(allowed));
         }
-        if (!Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT))) {
-            throw new IOException("nothing was changed");
-        }
+        return answer.strip();
     }
 
     /// Returns whether the command's input and output are a terminal.
     @SuppressWarnings("SystemConsoleNull") // Since Java 25, there is again none without a terminal.
-    static boolean isAtTerminal() {
+    public static boolean isAtTerminal() {
         Console console = System.console();
         return console != null && console.isTerminal();
     }

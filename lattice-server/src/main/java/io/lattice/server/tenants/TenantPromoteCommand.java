@@ -1,7 +1,8 @@
-package io.lattice.server.backup.commands;
+package io.lattice.server.tenants;
 
 import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.terminal.ClusterConnection;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.Callable;

@@ -1,13 +1,12 @@
-package io.lattice.server.backup.commands;
+package io.lattice.server.terminal;
 
 import com.google.common.base.Ascii;
-import io.lattice.server.backup.restore.Progress;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 
 /// Shows the progress of long work on the standard error. On a terminal it redraws one line.
 /// Elsewhere it prints a line every few seconds. Work that ends quickly shows nothing.
-final class ProgressBar implements Progress, AutoCloseable {
+public final class ProgressBar implements Progress, AutoCloseable {
 
     private static final int WIDTH = 30;
     private static final int STEP_CHARS_MAX = 36;
@@ -26,7 +25,7 @@ final class ProgressBar implements Progress, AutoCloseable {
     /// Creates a bar.
     ///
     /// @param err the command's standard error, which escapes control characters
-    ProgressBar(PrintWriter err) {
+    public ProgressBar(PrintWriter err) {
         this.err = err;
     }
 

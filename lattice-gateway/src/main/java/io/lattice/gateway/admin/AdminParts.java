@@ -1,0 +1,40 @@
+package io.lattice.gateway.admin;
+
+import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.placement.Balancer;
+import io.lattice.gateway.placement.ClusterCatalog;
+import io.lattice.gateway.placement.MoveRequests;
+import io.lattice.gateway.placement.NodeChanges;
+import io.lattice.gateway.placement.TenantLifecycle;
+import io.lattice.gateway.placement.TenantListing;
+
+/// The parts of a node that do the work of [AdminService]. All groups of the node share them.
+public record AdminParts(
+        TenantDirectory directory,
+        GroupClient groups,
+        BackupHandlers backups,
+        TenantListing listing,
+        TenantLifecycle tenants,
+        MoveRequests moves,
+        Balancer balancer,
+        NodeChanges nodes) {
+    /// Creates the parts that work on a catalog.
+    public static AdminParts of(
+            TenantDirectory directory,
+            GroupClient groups,
+            BackupHandlers backups,
+            ClusterCatalog catalog,
+            String defaultTenant) {
+        TenantListing listing = new TenantListing(catalog);
+        MoveRequests moves = new MoveRequests(catalog, groups);
+        return new AdminParts(
+                directory,
+                groups,
+                backups,
+                listing,
+                new TenantLifecycle(catalog, groups, defaultTenant),
+                moves,
+                new Balancer(listing, moves, defaultTenant),
+                new NodeChanges(catalog, groups));
+    }
+}

@@ -1,0 +1,114 @@
+package io.lattice.gateway.admin;
+
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.groups.GroupsService;
+import io.lattice.gateway.rpc.Proposals;
+import io.lattice.proto.admin.BackupStatusResponse;
+import io.lattice.proto.admin.DescribeImportRequest;
+import io.lattice.proto.admin.ImportRequest;
+import io.lattice.proto.admin.ImportState;
+import io.lattice.proto.admin.RequestBackupRequest;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.keyspace.FeatureLevel;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.txn.Outcome;
+import java.time.Instant;
+
+/// Serves the calls about backups and imports for the tenants that this node hosts. They reach it
+/// through [GroupsService], from this node's [AdminService] or from another node's.
+public final class BackupHandlers {
+    private static final Status NOT_UPGRADED =
+            Status.UNAVAILABLE.withDescription(
+                    "lattice: not every member runs a version with backups and imports yet");
+
+    private static final Status NO_TARGET =
+            Status.FAILED_PRECONDITION.withDescription(
+                    "lattice: continuous backup is off: this node has no backup.to");
+
+    private final TenantDirectory directory;
+    private final String target;
+
+    private BackupHandlers(TenantDirectory directory, String target) {
+        this.directory = directory;
+        this.target = target;
+    }
+
+    /// Adds the handlers to the service.
+    ///
+    /// @param target where this node writes backups; empty if it writes none
+    public static BackupHandlers addTo(
+            GroupsService service, TenantDirectory directory, String target) {
+        BackupHandlers handlers = new BackupHandlers(directory, target);
+        service.handle(GroupsGrpc.getBackupStatusMethod(), (_, _) -> handlers.status());
+        service.handle(GroupsGrpc.getRequestBackupMethod(), handlers::request);
+        service.handle(GroupsGrpc.getDescribeImportMethod(), handlers::describeImport);
+        service.handle(GroupsGrpc.getImportHistoryMethod(), handlers::importHistory);
+        return handlers;
+    }
+
+    BackupStatusResponse status() {
+        return BackupStatusResponse.newBuilder()
+                .setTarget(target)
+                .setSecond(Instant.now().getEpochSecond())
+                .addAllTenants(directory.hosted().stream().map(HostedTenant::backup).toList())
+                .build();
+    }
+
+    private BackupMark request(RequestBackupRequest request, Deadline deadline)
+            throws InterruptedException {
+        HostedTenant tenant = upgraded(request.getTenant());
+        if (target.isEmpty()) {
+            throw NO_TARGET.asRuntimeException();
+        }
+        return Blocking.await(
+                tenant.changeMark(mark -> {
+                    if (request.getBase() || request.getAcceptChange()) {
+                        // The next segment may be in flight, with a state from before this call.
+                        mark.setRequestedBase(mark.getSequence() + 2);
+                    }
+                    if (request.getAcceptChange()) {
+                        mark.setAcceptedBase(mark.getRequestedBase());
+                    }
+                    return mark.setRequests(mark.getRequests() + 1);
+                }),
+                deadline);
+    }
+
+    private ImportState describeImport(DescribeImportRequest request, Deadline deadline)
+            throws InterruptedException {
+        HostedTenant tenant = upgraded(request.getTenant());
+        var _ =
+                Blocking.await(
+                        Proposals.proposeNoOp(tenant.group(), tenant.tenant().route()), deadline);
+        Keyspace state = tenant.state();
+        return ImportState.newBuilder()
+                .setResidence(state.residence())
+                .setRevision(state.revision())
+                .setEmpty(state.isUnused())
+                .build();
+    }
+
+    private ImportState importHistory(ImportRequest request, Deadline deadline)
+            throws InterruptedException {
+        HostedTenant tenant = upgraded(request.getTenant());
+        Command step = tenant.tenant().route().command().setImportStep(request.getStep()).build();
+        Outcome.Applied applied = Blocking.propose(tenant.group(), step, deadline);
+        return ImportState.newBuilder()
+                .setResidence((Residence) applied.response())
+                .setRevision(applied.revision())
+                .build();
+    }
+
+    private HostedTenant upgraded(String name) {
+        HostedTenant tenant = directory.hosted(name);
+        if (!tenant.group().has(FeatureLevel.BACKUPS)) {
+            throw NOT_UPGRADED.asRuntimeException();
+        }
+        return tenant;
+    }
+}

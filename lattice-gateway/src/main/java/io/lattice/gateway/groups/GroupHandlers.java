@@ -1,0 +1,143 @@
+package io.lattice.gateway.groups;
+
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.command.ResidenceStep;
+import io.lattice.proto.peer.DescribeGroupRequest;
+import io.lattice.proto.peer.GroupState;
+import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.HashCopyRequest;
+import io.lattice.proto.peer.HashReply;
+import io.lattice.proto.peer.HashRequest;
+import io.lattice.proto.peer.StepReply;
+import io.lattice.proto.peer.StepRequest;
+import io.lattice.proto.store.Residence;
+import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.keyspace.FeatureLevel;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.query.DataHash;
+import io.lattice.statemachine.query.DataPart;
+import io.lattice.statemachine.txn.RefusalException;
+import java.util.OptionalInt;
+
+/// Serves the methods of `lattice.peer.v1.Groups` that step and describe the keyspaces of a group.
+public final class GroupHandlers {
+    /// The limits on a range of keys that is hashed. The mover sends far smaller ranges.
+    private static final int HASHED_KEYS_MAX = 50_000;
+
+    private static final long HASHED_BYTES_MAX = 64 << 20;
+
+    private final GroupsService service;
+
+    private GroupHandlers(GroupsService service) {
+        this.service = service;
+    }
+
+    /// Adds the handlers to the service.
+    public static void addTo(GroupsService service) {
+        GroupHandlers handlers = new GroupHandlers(service);
+        service.handle(GroupsGrpc.getStepMethod(), handlers::step);
+        service.handle(GroupsGrpc.getDescribeMethod(), handlers::describe);
+        service.handle(GroupsGrpc.getHashCopyMethod(), handlers::hash);
+    }
+
+    /// Checks that all members of a group know how to create, move and erase tenants.
+    public static void requireUpgraded(String group, int featureLevel) {
+        if (featureLevel < FeatureLevel.TENANTS) {
+            throw Status.UNAVAILABLE
+                    .withDescription(
+                            "lattice: found group %s at feature level %d; allowed %d, which it reaches soon after all its members run this version"
+                                    .formatted(group, featureLevel, FeatureLevel.TENANTS))
+                    .asRuntimeException();
+        }
+    }
+
+    private StepReply step(StepRequest request, Deadline deadline) throws InterruptedException {
+        if (request.getStep().getStepCase() == ResidenceStep.StepCase.STEP_NOT_SET) {
+            // Every replica would stop at such an entry.
+            throw Status.INVALID_ARGUMENT
+                    .withDescription("lattice: found a step of an unknown kind")
+                    .asRuntimeException();
+        }
+        String name = request.getGroup();
+        try {
+            Residence residence =
+                    apply(
+                            name,
+                            service.member(name),
+                            request.getKeyspace(),
+                            request.getStep(),
+                            deadline);
+            return StepReply.newBuilder().setResidence(residence).build();
+        } catch (RefusalException e) {
+            return StepReply.newBuilder().setRefusal(e.refusal().name()).build();
+        }
+    }
+
+    /// Applies a step through this node's member of a group.
+    ///
+    /// @throws RefusalException if the group refuses the step
+    public static Residence apply(
+            String name, GroupHandle group, int keyspace, ResidenceStep step, Deadline deadline)
+            throws InterruptedException {
+        requireUpgraded(name, group.featureLevel());
+        Command command = Command.newBuilder().setKeyspace(keyspace).setResidenceStep(step).build();
+        return (Residence) Blocking.propose(group, command, deadline).response();
+    }
+
+    private GroupState describe(DescribeGroupRequest request, Deadline deadline)
+            throws InterruptedException {
+        GroupHandle group = service.member(request.getGroup());
+        Blocking.catchUp(group, deadline);
+        StateStore store = group.store();
+        String leader = group.view().leader();
+        GroupState.Builder state =
+                GroupState.newBuilder()
+                        .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
+                        .setFeatureLevel(group.featureLevel())
+                        .setStoredBytes(store.quotaSize().bytes());
+        for (GroupHandle.Member member : group.members()) {
+            if (member.listener()) {
+                state.addListeners(member.nodeId());
+            } else {
+                state.addVoters(member.nodeId());
+            }
+        }
+        for (int id : request.getKeyspacesList()) {
+            Keyspace keyspace = group.keyspace(id);
+            int leases = store.leaseCount(id);
+            boolean used = !keyspace.isUnused() || keyspace.isArriving() || leases > 0;
+            state.addKeyspacesBuilder()
+                    .setResidence(keyspace.residence())
+                    .setRevision(keyspace.revision())
+                    .setStoredBytes(used ? store.keyspaceBytes(id, true) : 0)
+                    .setLeases(leases)
+                    .setUsed(used);
+        }
+        return state.build();
+    }
+
+    private HashReply hash(HashCopyRequest request, Deadline deadline) throws InterruptedException {
+        GroupHandle group = service.member(request.getGroup());
+        Blocking.catchUp(group, deadline);
+        HashRequest keys = request.getKeys();
+        try (ReadView view = group.store().view()) {
+            OptionalInt hash =
+                    DataHash.of(
+                            view,
+                            keys.getKeyspace(),
+                            keys.getRevision(),
+                            new DataPart.Keys(keys.getFirstKey(), keys.getEndKey()),
+                            false,
+                            HASHED_KEYS_MAX,
+                            HASHED_BYTES_MAX);
+            return HashReply.newBuilder()
+                    .setKnown(hash.isPresent())
+                    .setHash(hash.orElse(0))
+                    .build();
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.lattice.gateway.placement;
+
+import com.google.common.base.Ascii;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.ManifestDocuments;
+import io.lattice.cp.document.Problem;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupHandlers;
+import io.lattice.proto.manifest.TenantDocument;
+import io.lattice.proto.peer.GroupState;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Reads and edits the documents of the cluster's tenants, groups and nodes. An edit is validated as
+/// a whole and stored atomically. If somebody else was quicker, it is made again on their result, so
+/// that its own checks decide whether it still applies.
+///
+/// The methods block, and throw [StatusRuntimeException]. Thread-safe.
+public final class ClusterCatalog {
+    /// The timeout of a call to a group that an operation cannot do without.
+    static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+
+    /// How long an operation waits for groups or nodes that it can do without.
+    static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final int ATTEMPTS_MAX = 20;
+    private static final int NAME_CHARS_MAX = 80;
+    private static final int PROBLEMS_MAX = 5;
+
+    private final CatalogStore store;
+    private final GroupClient groups;
+
+    /// Keeps the edits of this node from conflicting with each other.
+    private final Lock editing = new ReentrantLock(true);
+
+    /// A change of the documents. It may be called several times, and must not block.
+    @FunctionalInterface
+    interface Edit {
+        /// Changes the draft.
+        ///
+        /// @param seen the version that the draft is a copy of
+        /// @throws StatusRuntimeException if the change does not apply
+        void apply(DocumentDraft draft, CatalogStore.Version seen);
+    }
+
+    public ClusterCatalog(CatalogStore store, GroupClient groups) {
+        this.store = store;
+        this.groups = groups;
+    }
+
+    CatalogStore.Version read() throws InterruptedException {
+        return store.read();
+    }
+
+    /// Stores an edit, tells the nodes, and returns the resulting documents.
+    ManifestDocuments change(Edit edit) throws InterruptedException {
+        ManifestDocuments changed = store(edit);
+        announce();
+        return changed;
+    }
+
+    /// Stores an edit. The nodes learn of it by [#announce], or by themselves within seconds.
+    ManifestDocuments store(Edit edit) throws InterruptedException {
+        editing.lockInterruptibly();
+        try {
+            for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+                CatalogStore.Version seen = store.read();
+                DocumentDraft draft = seen.draft();
+                edit.apply(draft, seen);
+                ManifestDocuments edited = validated(draft);
+                if (draft.equals(seen.draft())) {
+                    return edited;
+                }
+                requireUpgraded(seen);
+                if (seen.replaceBy(edited)) {
+                    return edited;
+                }
+                Thread.sleep(ThreadLocalRandom.current().nextInt(5 * attempt));
+            }
+        } finally {
+            editing.unlock();
+        }
+        throw Status.ABORTED
+                .withDescription("lattice: others keep changing the catalog: nothing was changed")
+                .asRuntimeException();
+    }
+
+    static ManifestDocuments validated(DocumentDraft draft) {
+        return switch (draft.check()) {
+            case ManifestDocuments.Outcome.Good(ManifestDocuments documents) -> documents;
+            case ManifestDocuments.Outcome.Refused(List<Problem> problems) ->
+                    throw refusal(
+                            Status.INVALID_ARGUMENT,
+                            problems.stream()
+                                    .limit(PROBLEMS_MAX)
+                                    .map(problem ->
+                                            problem.toString()
+                                                    .replace(ManifestDocuments.PREFIX, ""))
+                                    .collect(Collectors.joining("; ")));
+        };
+    }
+
+    /// Checks that all nodes can read what an edit writes. That was checked before if the documents
+    /// have such fields already.
+    private void requireUpgraded(CatalogStore.Version seen) throws InterruptedException {
+        Manifest manifest = seen.manifest();
+        if (manifest.registeredNodes().isEmpty()
+                && manifest.tenants().values().stream()
+                        .allMatch(tenant -> tenant.stay().equals(Manifest.Stay.ALWAYS))) {
+            for (String group : new TreeSet<>(manifest.groups().keySet())) {
+                GroupHandlers.requireUpgraded(
+                        group, groups.describe(group, List.of(), CALL_TIMEOUT).getFeatureLevel());
+            }
+        }
+    }
+
+    /// Makes the reachable nodes read the documents. A node that does not know a new tenant yet
+    /// would take its clients for those of the default tenant.
+    void announce() throws InterruptedException {
+        var _ = groups.greet(store.read().manifest().nodes().values(), true, SURVEY_TIMEOUT);
+    }
+
+    /// Describes groups and some of their keyspaces. Groups that do not respond soon are left out.
+    Map<String, GroupState> survey(
+            Collection<String> names, Function<String, List<Integer>> keyspaces)
+            throws InterruptedException {
+        return Blocking.askAll(
+                new TreeSet<>(names),
+                group -> groups.describe(group, keyspaces.apply(group), SURVEY_TIMEOUT));
+    }
+
+    /// Returns a tenant's document.
+    static TenantDocument tenant(DocumentDraft draft, String name) {
+        TenantDocument document = draft.tenants().get(name);
+        if (document == null) {
+            throw refusal(
+                    Status.NOT_FOUND,
+                    "found the tenant %s; allowed one that `lattice tenant list` shows"
+                            .formatted(quote(name)));
+        }
+        return document;
+    }
+
+    static void requireGroup(DocumentDraft draft, String group) {
+        if (!draft.groupNames().contains(group)) {
+            throw refusal(
+                    Status.NOT_FOUND,
+                    "found the group %s; allowed %s"
+                            .formatted(quote(group), String.join(", ", draft.groupNames())));
+        }
+    }
+
+    /// Quotes a name that a client has sent, for an error message.
+    static String quote(String name) {
+        return '"' + Ascii.truncate(name, NAME_CHARS_MAX, "...") + '"';
+    }
+
+    static StatusRuntimeException refusal(Status status, String text) {
+        return status.withDescription("lattice: " + text).asRuntimeException();
+    }
+}

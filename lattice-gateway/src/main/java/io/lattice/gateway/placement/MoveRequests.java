@@ -1,0 +1,178 @@
+package io.lattice.gateway.placement;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.ManifestDocuments;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupHandlers;
+import io.lattice.proto.admin.TenantStatus;
+import io.lattice.proto.manifest.TenantDocument;
+import io.lattice.proto.peer.GroupState;
+import io.lattice.proto.peer.KeyspaceState;
+import io.lattice.proto.peer.NodeState;
+import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.move.Mover;
+import io.lattice.statemachine.txn.RefusalException;
+import java.util.List;
+import java.util.Objects;
+
+/// Requests and cancels moves. A request only goes into the tenant's document, and the leader of the
+/// tenant's group carries it out ([GroupMoves]).
+///
+/// The methods block, and throw [StatusRuntimeException]. Thread-safe.
+public final class MoveRequests {
+    /// The tables of a tenant take at most this multiple of what its quota counts.
+    private static final int DISK_FACTOR = 3;
+
+    /// The free space that a node must keep after a move, for its logs and compactions.
+    private static final long RESERVE_BYTES = 256 << 20;
+
+    private final ClusterCatalog catalog;
+    private final GroupClient groups;
+    private final TenantListing listing;
+
+    public MoveRequests(ClusterCatalog catalog, GroupClient groups) {
+        this.catalog = catalog;
+        this.groups = groups;
+        this.listing = new TenantListing(catalog);
+    }
+
+    /// Requests a move, unless the tenant is in that group or on its way there.
+    public TenantStatus start(String name, String target) throws InterruptedException {
+        CatalogStore.Version seen = catalog.read();
+        DocumentDraft documents = seen.draft();
+        TenantDocument document = ClusterCatalog.tenant(documents, name);
+        ClusterCatalog.requireGroup(documents, target);
+        if (!isNeeded(name, document, target)) {
+            return listing.show(name, document);
+        }
+        KeyspaceState original = describe(name, document.getGroup());
+        KeyspaceState there = describe(name, target);
+        requireMovable(name, document, original);
+        if (there.getUsed() && Keyspace.isResident(there.getResidence())) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found data of a former tenant %s in group %s; allowed a group without it"
+                            .formatted(name, target));
+        }
+        requireRoom(
+                target,
+                Objects.requireNonNull(seen.manifest().groups().get(target)),
+                original.getStoredBytes());
+        long highest =
+                Math.max(
+                        Keyspace.highestEpoch(original.getResidence()),
+                        Keyspace.highestEpoch(there.getResidence()));
+        ManifestDocuments changed =
+                catalog.change((draft, _) -> {
+                    TenantDocument latest = ClusterCatalog.tenant(draft, name);
+                    if (isNeeded(name, latest, target)) {
+                        draft.tenants()
+                                .put(
+                                        name,
+                                        latest.toBuilder()
+                                                .setMoveTo(target)
+                                                .setMoveEpoch(
+                                                        TenantLifecycle.nextEpoch(latest, highest))
+                                                .clearMoveFailure()
+                                                .build());
+                    }
+                });
+        return listing.show(name, Objects.requireNonNull(changed.tenants().get(name)));
+    }
+
+    private static boolean isNeeded(String name, TenantDocument document, String target) {
+        TenantLifecycle.requireNotErasing(name, document);
+        String pending = document.getMoveTo();
+        if (!pending.isEmpty() && !pending.equals(target)) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s moving to %s; allowed one move at a time (--cancel ends that one)"
+                            .formatted(name, pending));
+        }
+        return pending.isEmpty() && !document.getGroup().equals(target);
+    }
+
+    /// Returns what a group has of a tenant. Only a group with a majority responds.
+    private KeyspaceState describe(String name, String group) throws InterruptedException {
+        GroupState state;
+        try {
+            state =
+                    groups.describe(
+                            group,
+                            List.of(StandaloneManifest.keyspace(name)),
+                            ClusterCatalog.CALL_TIMEOUT);
+        } catch (StatusRuntimeException e) {
+            // With UNAVAILABLE, the client would go on trying for minutes.
+            throw Status.FAILED_PRECONDITION
+                    .withDescription(
+                            e.getStatus().getDescription()
+                                    + "; allowed a move between groups that have a majority")
+                    .withCause(e)
+                    .asRuntimeException();
+        }
+        GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
+        return state.getKeyspaces(0);
+    }
+
+    private static void requireMovable(String name, TenantDocument document, KeyspaceState state) {
+        if (state.getResidence().getState() == Residence.State.ARRIVING) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s, which is being restored or is a standby; allowed a tenant that serves clients"
+                            .formatted(name));
+        }
+        if (!TenantListing.isResident(document, state.getResidence())) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found no record of the tenant %s in group %s; allowed a tenant that its group serves"
+                            .formatted(name, document.getGroup()));
+        }
+    }
+
+    private void requireRoom(String group, Manifest.Group members, long storedBytes)
+            throws InterruptedException {
+        long needed = DISK_FACTOR * storedBytes + RESERVE_BYTES;
+        for (NodeState node :
+                groups.greet(members.members(), false, ClusterCatalog.SURVEY_TIMEOUT).values()) {
+            if (node.getFreeBytes() < needed) {
+                throw ClusterCatalog.refusal(
+                        Status.FAILED_PRECONDITION,
+                        "group %s has no room: found %d free bytes on node %s; allowed %d or more"
+                                .formatted(group, node.getFreeBytes(), node.getNodeId(), needed));
+            }
+        }
+    }
+
+    /// Ends a move in the log of the tenant's group, unless that group has released the tenant.
+    public TenantStatus cancel(String name) throws InterruptedException {
+        TenantDocument document = ClusterCatalog.tenant(catalog.read().draft(), name);
+        if (document.getMoveTo().isEmpty()) {
+            return listing.show(name, document);
+        }
+        int keyspace = StandaloneManifest.keyspace(name);
+        Residence ended;
+        try {
+            ended =
+                    groups.step(
+                            document.getGroup(),
+                            keyspace,
+                            Mover.cancellation(document.getMoveEpoch(), "it was cancelled"),
+                            ClusterCatalog.CALL_TIMEOUT);
+        } catch (RefusalException e) {
+            throw Status.FAILED_PRECONDITION
+                    .withDescription(
+                            "lattice: it is too late to cancel: group %s has given the tenant %s up"
+                                    .formatted(document.getGroup(), name))
+                    .withCause(e)
+                    .asRuntimeException();
+        }
+        new MoveResults(catalog, keyspace, document.getMoveEpoch())
+                .failed(ended.getMove().getFailure());
+        return listing.show(name);
+    }
+}

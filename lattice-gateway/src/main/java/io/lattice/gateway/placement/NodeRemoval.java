@@ -1,0 +1,144 @@
+package io.lattice.gateway.placement;
+
+import io.grpc.Status;
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.groups.GroupClient;
+import io.lattice.proto.admin.RemoveNodeResponse;
+import io.lattice.proto.manifest.GroupDocument;
+import io.lattice.proto.manifest.NodeDocument;
+import io.lattice.proto.manifest.Replica;
+import io.lattice.proto.peer.GroupState;
+import io.lattice.proto.peer.NodeState;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/// Empties a node and removes it. In each of its groups another node is added first, and the node is
+/// taken out only when that one votes. The node's document records the groups that it is leaving, so
+/// each step follows from the documents and from the groups' members.
+///
+/// A group without a document, whose members agree on their list themselves, is left alone.
+record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id) {
+    static boolean isLeaving(DocumentDraft documents, String nodeId) {
+        NodeDocument node = documents.nodes().get(nodeId);
+        return node != null && node.getLeavingCount() > 0;
+    }
+
+    /// Takes the next step, and says what the removal is waiting for.
+    RemoveNodeResponse step() throws InterruptedException {
+        CatalogStore.Version seen = catalog.read();
+        SortedMap<String, Manifest.Replica> nodes = seen.manifest().nodes();
+        var _ = NodeChanges.node(nodes, id);
+        DocumentDraft documents = seen.draft();
+        if (!isLeaving(documents, id)) {
+            Map<String, NodeState> states =
+                    groups.greet(nodes.values(), false, ClusterCatalog.SURVEY_TIMEOUT);
+            documents = catalog.change((draft, latest) -> begin(draft, latest, states)).draft();
+        }
+        NodeDocument node = documents.nodes().getOrDefault(id, NodeDocument.getDefaultInstance());
+        for (String group : node.getLeavingList()) {
+            GroupDocument document = documents.groups().get(group);
+            String waiting = document == null ? null : leave(group, document);
+            if (waiting != null) {
+                return RemoveNodeResponse.newBuilder().setWaitingFor(waiting).build();
+            }
+        }
+        var _ = catalog.change((draft, _) -> draft.nodes().remove(id));
+        return RemoveNodeResponse.newBuilder()
+                .setInFirstGroup(
+                        NodeChanges.groupsOf(seen.manifest(), id).stream()
+                                .anyMatch(documents.impliedGroups()::contains))
+                .build();
+    }
+
+    /// Adds a successor to each group in which the node votes, and marks the node as leaving.
+    private void begin(
+            DocumentDraft draft, CatalogStore.Version seen, Map<String, NodeState> states) {
+        Manifest manifest = seen.manifest();
+        List<String> own =
+                NodeChanges.groupsOf(manifest, id).stream()
+                        .filter(group -> draft.groups().containsKey(group))
+                        .toList();
+        if (own.isEmpty() || isLeaving(draft, id)) {
+            return;
+        }
+        SortedMap<String, Manifest.Replica> nodes = manifest.nodes();
+        Map<String, Integer> added = new HashMap<>();
+        for (String name : own) {
+            Manifest.Group group = Objects.requireNonNull(manifest.groups().get(name));
+            if (group.voters().stream().noneMatch(voter -> voter.nodeId().equals(id))) {
+                continue;
+            }
+            String successor =
+                    nodes.keySet().stream()
+                            .filter(other -> !group.hasNode(other) && !isLeaving(draft, other))
+                            .filter(other ->
+                                    states.getOrDefault(other, NodeState.getDefaultInstance())
+                                                    .getFreeGroups()
+                                            > added.getOrDefault(other, 0))
+                            .min(
+                                    Comparator.comparingInt(other ->
+                                            NodeChanges.groupsOf(manifest, other).size()
+                                                    + added.getOrDefault(other, 0)))
+                            .orElseThrow(() ->
+                                    ClusterCatalog.refusal(
+                                            Status.FAILED_PRECONDITION,
+                                            "found no running node that could replace %s in group %s; allowed a removal once `lattice node add` has added one"
+                                                    .formatted(id, name)));
+            added.merge(successor, 1, Integer::sum);
+            Replica replica = NodeChanges.replica(NodeChanges.node(nodes, successor));
+            draft.groups()
+                    .computeIfPresent(
+                            name,
+                            (_, document) -> document.toBuilder().addReplicas(replica).build());
+        }
+        draft.nodes()
+                .put(
+                        id,
+                        NodeDocument.newBuilder()
+                                .setRaftAddress(NodeChanges.node(nodes, id).raftAddress())
+                                .addAllLeaving(own)
+                                .build());
+    }
+
+    /// Takes the node out of a group once all its other voters vote. Returns what that is waiting for,
+    /// or null if the node has left.
+    private @Nullable String leave(String group, GroupDocument document)
+            throws InterruptedException {
+        GroupState state = groups.describe(group, List.of(), ClusterCatalog.CALL_TIMEOUT);
+        if (document.getReplicasList().stream().anyMatch(this::isSelf)) {
+            for (Replica other : document.getReplicasList()) {
+                if (!isSelf(other)
+                        && other.getRole() == Replica.Role.VOTER
+                        && !state.getVotersList().contains(other.getNodeId())) {
+                    return "node %s to catch up with group %s".formatted(other.getNodeId(), group);
+                }
+            }
+            var _ =
+                    catalog.change((draft, _) ->
+                            draft.groups().computeIfPresent(group, (_, it) -> without(it)));
+        } else if (!state.getVotersList().contains(id) && !state.getListenersList().contains(id)) {
+            return null;
+        }
+        return "group %s to release node %s".formatted(group, id);
+    }
+
+    private boolean isSelf(Replica replica) {
+        return replica.getNodeId().equals(id);
+    }
+
+    private GroupDocument without(GroupDocument document) {
+        return document.toBuilder()
+                .clearReplicas()
+                .addAllReplicas(
+                        document.getReplicasList().stream()
+                                .filter(other -> !isSelf(other))
+                                .toList())
+                .build();
+    }
+}

@@ -1,0 +1,137 @@
+package io.lattice.gateway.routing;
+
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.admission.Tenants;
+import io.lattice.proto.peer.RelayGrpc;
+import io.lattice.proto.peer.RelayRequest;
+import io.lattice.proto.peer.RelayResponse;
+import io.lattice.proto.peer.RelayedClient;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Implements `lattice.peer.v1.Relay` on the Raft port: it serves the calls that other nodes have
+/// admitted, with the services of a group on this node. It trusts the other node about the tenant
+/// and the certificate. Tokens and permissions are checked here. It never relays a call further.
+///
+/// Calls start on the event loops of the Raft port. Thread-safe.
+public final class RelayService implements BindableService {
+    /// The trailer that marks a status as the service's own. It names the node that leads the group,
+    /// or is empty.
+    static final Metadata.Key<String> LEADER =
+            Metadata.Key.of("lattice-leader", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Duration DRAIN_PAUSE = Duration.ofMillis(5);
+
+    private final Supplier<Tenants> tenants;
+    private final Function<String, @Nullable GroupServices> groups;
+    private final AtomicInteger inFlight = new AtomicInteger();
+    private volatile boolean stopping;
+
+    /// Creates the service.
+    ///
+    /// @param groups returns a group's services, or null if this node does not serve the group
+    public RelayService(
+            Supplier<Tenants> tenants, Function<String, @Nullable GroupServices> groups) {
+        this.tenants = tenants;
+        this.groups = groups;
+    }
+
+    @Override
+    public ServerServiceDefinition bindService() {
+        return ServerServiceDefinition.builder(RelayGrpc.SERVICE_NAME)
+                .addMethod(
+                        RelayGrpc.getCallMethod(),
+                        (wire, _) -> {
+                            inFlight.incrementAndGet();
+                            wire.request(1);
+                            return new Requests(wire);
+                        })
+                .build();
+    }
+
+    /// Refuses further calls. The other nodes relay them to another member.
+    public void shutdown() {
+        stopping = true;
+    }
+
+    /// Waits for the calls in flight after [#shutdown]. Returns false if the timeout has expired.
+    public boolean drain(Duration timeout) throws InterruptedException {
+        long end = System.nanoTime() + timeout.toNanos();
+        while (inFlight.get() > 0 && System.nanoTime() - end < 0) {
+            Thread.sleep(DRAIN_PAUSE);
+        }
+        return inFlight.get() == 0;
+    }
+
+    /// Receives the events of one relay stream.
+    private final class Requests extends ServerCall.Listener<RelayRequest> {
+        private final ServerCall<RelayRequest, RelayResponse> wire;
+        private @Nullable IncomingRelay<?, ?> call;
+
+        Requests(ServerCall<RelayRequest, RelayResponse> wire) {
+            this.wire = wire;
+        }
+
+        @Override
+        public void onMessage(RelayRequest request) {
+            if (call == null) {
+                call = start(request.getClient());
+            }
+            if (call != null && request.hasMessage()) {
+                call.receive(request.getMessage());
+            }
+        }
+
+        private @Nullable IncomingRelay<?, ?> start(RelayedClient client) {
+            GroupServices services = stopping ? null : groups.apply(client.getGroup());
+            Tenant known = tenants.get().named(client.getTenant());
+            ServerMethodDefinition<?, ?> method =
+                    services == null ? null : services.methods().get(client.getMethod());
+            if (services == null || known == null || method == null) {
+                wire.close(Status.UNIMPLEMENTED, new Metadata());
+                return null;
+            }
+            Tenant tenant =
+                    known.routedTo(client.getGroup(), client.getRoutingEpoch(), client.getSince());
+            return IncomingRelay.start(wire, client, tenant, method, services.leader());
+        }
+
+        @Override
+        public void onHalfClose() {
+            tell(ServerCall.Listener::onHalfClose);
+        }
+
+        @Override
+        public void onReady() {
+            tell(ServerCall.Listener::onReady);
+        }
+
+        @Override
+        public void onCancel() {
+            inFlight.decrementAndGet();
+            tell(ServerCall.Listener::onCancel);
+        }
+
+        @Override
+        public void onComplete() {
+            inFlight.decrementAndGet();
+            tell(ServerCall.Listener::onComplete);
+        }
+
+        private void tell(Consumer<ServerCall.Listener<?>> event) {
+            if (call != null) {
+                event.accept(call.service());
+            }
+        }
+    }
+}

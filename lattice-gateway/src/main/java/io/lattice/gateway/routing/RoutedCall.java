@@ -1,0 +1,253 @@
+package io.lattice.gateway.routing;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.wire.StreamControl;
+import io.netty.util.internal.ThreadExecutorMap;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// One client's call, which is served by one attempt after another until the fence lets one through.
+///
+/// A call with a single request keeps that request, and can be repeated until its response begins. A
+/// stream of requests can be repeated only until an attempt asks for one of them. After that, the
+/// client gets UNAVAILABLE, and resumes its watches and keepalives by itself.
+///
+/// The call belongs to its connection's event loop. An attempt may respond from any thread.
+final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
+    private static final Logger LOG = LoggerFactory.getLogger(RoutedCall.class);
+    private static final long PAUSE_MS_MIN = 2;
+    private static final long PAUSE_MS_MAX = 50;
+
+    private final TenantRouter router;
+    private final ServerCall<Q, A> call;
+    private final Metadata headers;
+    private final Context context = Context.current();
+    private final ScheduledExecutorService loop;
+    private final boolean singleRequest;
+
+    /// The transport offers this only while the call starts.
+    private final @Nullable StreamControl control;
+
+    /// The listener of the current attempt, or null between two attempts.
+    private ServerCall.@Nullable Listener<Q> service;
+
+    private volatile @Nullable Q request;
+    private volatile boolean received;
+    private boolean halfClosed;
+    private boolean over;
+    private long pauseMs;
+    private long firstRefusalNanos;
+
+    private RoutedCall(TenantRouter router, ServerCall<Q, A> call, Metadata headers) {
+        this.router = router;
+        this.call = call;
+        this.headers = headers;
+        this.singleRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
+        this.loop =
+                Objects.requireNonNull(
+                        ThreadExecutorMap.currentExecutor(),
+                        "a call came outside of an event loop");
+        Supplier<StreamControl> offered = call.getAttributes().get(StreamControl.OF_CALL);
+        this.control = offered == null ? null : offered.get();
+    }
+
+    static <Q, A> RoutedCall<Q, A> start(
+            TenantRouter router, ServerCall<Q, A> call, Metadata headers) {
+        RoutedCall<Q, A> routed = new RoutedCall<>(router, call, headers);
+        Tenant tenant = Tenant.current();
+        routed.service =
+                router.start(
+                        tenant,
+                        routed.new Attempt(tenant, call.getAttributes()),
+                        headers,
+                        routed.loop);
+        return routed;
+    }
+
+    /// Ends an attempt that the fence has refused, and schedules the next one.
+    private void refused(Tenant tenant, Metadata trailers) {
+        ServerCall.Listener<Q> abandoned = service;
+        if (over || abandoned == null) {
+            return;
+        }
+        service = null;
+        abandoned.onCancel();
+        long now = System.nanoTime();
+        if (pauseMs == 0) {
+            firstRefusalNanos = now;
+            headers.put(TenantFence.REPEATED, "true");
+        } else if (now - firstRefusalNanos >= router.timeoutNanos()) {
+            call.close(tenant.elsewhere(), new Metadata());
+            return;
+        }
+        pauseMs =
+                router.follow(tenant, trailers)
+                        ? PAUSE_MS_MIN
+                        : Math.clamp(2 * pauseMs, PAUSE_MS_MIN, PAUSE_MS_MAX);
+        var _ = loop.schedule(context.wrap(this::repeat), pauseMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void repeat() {
+        if (over) {
+            return;
+        }
+        try {
+            Tenant tenant = router.readmit(call, headers);
+            tenant.in(context).run(() -> attempt(tenant));
+        } catch (RuntimeException e) {
+            call.close(
+                    ErrorMapper.status(e),
+                    Objects.requireNonNullElseGet(Status.trailersFromThrowable(e), Metadata::new));
+        }
+    }
+
+    private void attempt(Tenant tenant) {
+        Attributes attributes = call.getAttributes();
+        StreamControl taken = control;
+        if (taken != null) {
+            attributes = attributes.toBuilder().set(StreamControl.OF_CALL, () -> taken).build();
+        }
+        Attempt attempt = new Attempt(tenant, attributes);
+        ServerCall.Listener<Q> started = router.start(tenant, attempt, headers, loop);
+        service = started;
+        Q kept = request;
+        if (kept != null && !attempt.closed) {
+            started.onMessage(kept);
+        }
+        if (halfClosed && !attempt.closed) {
+            started.onHalfClose();
+        }
+        if (call.isReady() && !attempt.closed) {
+            started.onReady();
+        }
+    }
+
+    @Override
+    public void onMessage(Q message) {
+        if (singleRequest && !received) {
+            request = message;
+            received = true;
+        }
+        if (service != null) {
+            service.onMessage(message);
+        }
+    }
+
+    @Override
+    public void onHalfClose() {
+        halfClosed = true;
+        if (service != null) {
+            service.onHalfClose();
+        }
+    }
+
+    @Override
+    public void onReady() {
+        if (service != null) {
+            service.onReady();
+        }
+    }
+
+    @Override
+    public void onCancel() {
+        over = true;
+        if (service != null) {
+            service.onCancel();
+        }
+    }
+
+    @Override
+    public void onComplete() {
+        over = true;
+        if (service != null) {
+            service.onComplete();
+        }
+    }
+
+    /// The call as one attempt sees it. Once the attempt is closed, nothing of it reaches the client.
+    private final class Attempt extends SimpleForwardingServerCall<Q, A> {
+        private final Tenant tenant;
+        private final Attributes attributes;
+        private volatile boolean repeatable = true;
+        private volatile boolean closed;
+
+        Attempt(Tenant tenant, Attributes attributes) {
+            super(call);
+            this.tenant = tenant;
+            this.attributes = attributes;
+        }
+
+        @Override
+        public Attributes getAttributes() {
+            return attributes;
+        }
+
+        @Override
+        public void request(int count) {
+            if (closed) {
+                return;
+            }
+            if (!singleRequest) {
+                repeatable = false;
+            }
+            if (!received) {
+                super.request(count);
+            }
+        }
+
+        @Override
+        public void sendHeaders(Metadata responseHeaders) {
+            if (!closed) {
+                repeatable = false;
+                request = null;
+                super.sendHeaders(responseHeaders);
+            }
+        }
+
+        @Override
+        public void sendMessage(A message) {
+            if (!closed) {
+                super.sendMessage(message);
+            }
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            if (closed) {
+                return;
+            }
+            closed = true;
+            if (!TenantFence.hasRefused(status)) {
+                super.close(status, trailers);
+            } else if (repeatable) {
+                later(() -> refused(tenant, trailers));
+            } else {
+                later(() -> {
+                    var _ = router.follow(tenant, trailers);
+                });
+                super.close(status, new Metadata());
+            }
+        }
+
+        private void later(Runnable task) {
+            try {
+                loop.execute(task);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("the event loop has ended, and the call with it", e);
+            }
+        }
+    }
+}

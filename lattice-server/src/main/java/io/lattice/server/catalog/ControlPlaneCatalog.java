@@ -1,0 +1,111 @@
+package io.lattice.server.catalog;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.lattice.cp.client.ControlPlaneClient;
+import io.lattice.cp.client.ControlPlaneException;
+import io.lattice.cp.client.Reading;
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.ManifestDifference;
+import io.lattice.cp.document.ManifestDocuments;
+import io.lattice.cp.document.TenantDefaults;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.placement.CatalogStore;
+import java.util.SortedSet;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+
+/// Reads and writes the documents in the control plane, with the node's own credentials for it.
+/// Thread-safe.
+public final class ControlPlaneCatalog implements CatalogStore, AutoCloseable {
+    private final ControlPlaneClient client;
+    private final TenantDefaults defaults;
+
+    /// Only one thread may use the client at a time.
+    private final Lock lock = new ReentrantLock();
+
+    /// Creates the catalog, which owns and closes the client.
+    public ControlPlaneCatalog(ControlPlaneClient client, TenantDefaults defaults) {
+        this.client = client;
+        this.defaults = defaults;
+    }
+
+    @Override
+    public Version read() throws InterruptedException {
+        Reading reading;
+        lock.lockInterruptibly();
+        try {
+            reading = client.read();
+        } catch (ControlPlaneException e) {
+            throw unavailable(e);
+        } finally {
+            lock.unlock();
+        }
+        return switch (ManifestDocuments.parse(reading.values())) {
+            case ManifestDocuments.Outcome.Good(ManifestDocuments documents) ->
+                    new Read(reading, documents, documents.manifest(defaults));
+            case ManifestDocuments.Outcome.Refused refused ->
+                    throw Status.FAILED_PRECONDITION
+                            .withDescription(
+                                    "lattice: the control plane's manifest is invalid: "
+                                            + refused.problems().getFirst())
+                            .asRuntimeException();
+        };
+    }
+
+    private static StatusRuntimeException unavailable(ControlPlaneException failure) {
+        return Status.UNAVAILABLE
+                .withDescription("lattice: the control plane has failed: " + failure.getMessage())
+                .withCause(failure)
+                .asRuntimeException();
+    }
+
+    private final class Read implements Version {
+        private final Reading reading;
+        private final ManifestDocuments documents;
+        private final Manifest manifest;
+
+        Read(Reading reading, ManifestDocuments documents, Manifest manifest) {
+            this.reading = reading;
+            this.documents = documents;
+            this.manifest = manifest;
+        }
+
+        @Override
+        public long revision() {
+            return reading.revision();
+        }
+
+        @Override
+        public DocumentDraft draft() {
+            return documents.draft();
+        }
+
+        @Override
+        public Manifest manifest() {
+            return manifest;
+        }
+
+        @Override
+        public boolean replaceBy(ManifestDocuments edited) throws InterruptedException {
+            ManifestDifference change = edited.draft().since(documents.draft());
+            // The client detects concurrent puts by itself, but not concurrent deletions.
+            SortedSet<String> rests = edited.neededBy(change.put().keySet());
+            rests.addAll(change.put().keySet());
+            rests.addAll(change.deleted());
+            lock.lockInterruptibly();
+            try {
+                return client.commit(reading, rests, change.put(), change.deleted()).isPresent();
+            } catch (ControlPlaneException e) {
+                throw unavailable(e);
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,196 @@
+package io.lattice.server.node;
+
+import io.grpc.Deadline;
+import io.lattice.cp.cache.CacheState;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.admin.AdminParts;
+import io.lattice.gateway.admin.BackupHandlers;
+import io.lattice.gateway.admin.TenantDirectory;
+import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupHandlers;
+import io.lattice.gateway.groups.GroupsService;
+import io.lattice.gateway.groups.MemberChoice;
+import io.lattice.gateway.placement.ClusterCatalog;
+import io.lattice.gateway.placement.GroupMoves;
+import io.lattice.proto.peer.GreetRequest;
+import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.NodeState;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.NodeChannels;
+import io.lattice.raft.RaftHost;
+import io.lattice.raft.peer.PeerTls;
+import io.lattice.server.catalog.CatalogKeyspace;
+import io.lattice.server.catalog.CatalogManifest;
+import io.lattice.server.catalog.OwnCatalog;
+import io.lattice.server.config.LatticeConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Wires the parts with which a node reaches beyond its own Raft groups: the connections to the other
+/// nodes, the services that it offers them, the catalog, and automatic balancing. An instance is
+/// opened, started and closed once.
+final class ClusterAccess implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterAccess.class);
+    private static final Duration BALANCE_PAUSE = Duration.ofSeconds(5);
+
+    private final LatticeConfig config;
+    private final Manifests manifests;
+    private final LiveTenants tenants;
+    private final NodeChannels channels;
+    private final MemberChoice members;
+    private final GroupsService service = new GroupsService(this::served);
+    private final GroupClient client;
+    private final @Nullable OwnCatalog own;
+    private final ClusterCatalog catalog;
+    private final AdminParts parts;
+    private final Thread balancing =
+            Thread.ofVirtual().name("lattice-balance").unstarted(this::balance);
+
+    /// The groups of this node. There are none until [#offer].
+    private volatile @Nullable HostedGroups groups;
+
+    /// Creates the parts. On a node outside the first group of a cluster without a control plane, it
+    /// blocks until the cluster has added the node.
+    ClusterAccess(
+            LatticeConfig config, Manifests manifests, LiveTenants tenants, @Nullable PeerTls tls)
+            throws InterruptedException {
+        LatticeConfig.Cluster cluster = config.cluster();
+        this.config = config;
+        this.manifests = manifests;
+        this.tenants = tenants;
+        this.channels = new NodeChannels(Placement.clusterId(cluster.name()), tls);
+        this.members = new MemberChoice(cluster.nodeId(), manifests.source(), channels);
+        this.client = new GroupClient(members, service);
+        CatalogManifest copy = manifests.catalog();
+        this.own =
+                copy == null
+                        ? null
+                        : new OwnCatalog(copy, client, () -> served(StandaloneManifest.GROUP));
+        this.catalog =
+                new ClusterCatalog(
+                        own != null ? own : Objects.requireNonNull(manifests.controlPlane()),
+                        client);
+        TenantDirectory directory =
+                new TenantDirectory(tenants, this::served, () -> copy != null && copy.hasCatalog());
+        this.parts =
+                AdminParts.of(
+                        directory,
+                        client,
+                        BackupHandlers.addTo(
+                                service, directory, Objects.toString(config.backup().to(), "")),
+                        catalog,
+                        config.tenants().defaultTenant());
+        GroupHandlers.addTo(service);
+        CatalogKeyspace.addTo(service, manifests.source());
+        service.handle(GroupsGrpc.getGreetMethod(), this::greet);
+        if (own != null && !cluster.join().isEmpty()) {
+            own.awaitListed(cluster.nodeId(), cluster.raftAddress().toString());
+            tenants.refresh();
+        }
+    }
+
+    private @Nullable GroupHandle served(String group) {
+        HostedGroups hosted = groups;
+        return hosted == null ? null : hosted.handle(group);
+    }
+
+    private NodeState greet(GreetRequest request, Deadline deadline) throws InterruptedException {
+        if (request.getRefresh() && own != null) {
+            var _ = own.read();
+        } else if (request.getRefresh()) {
+            Blocking.await(manifests.refresh(), deadline);
+        }
+        String nodeId = config.cluster().nodeId();
+        long hosted =
+                manifests.source().current().groups().values().stream()
+                        .filter(group -> group.hasNode(nodeId))
+                        .count();
+        return NodeState.newBuilder()
+                .setNodeId(nodeId)
+                .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
+                .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))
+                .build();
+    }
+
+    /// Lets other nodes reach this node's groups, as each of them becomes ready.
+    void offer(RaftHost host, HostedGroups hosted) {
+        groups = hosted;
+        host.serve(service.bindService());
+    }
+
+    /// Starts to follow the catalog and to balance. The node's first groups must be open.
+    ///
+    /// @throws IOException if this version cannot read the catalog
+    void start() throws IOException {
+        if (own != null) {
+            own.start();
+        }
+        if (config.admin().balances()) {
+            balancing.start();
+        }
+    }
+
+    private void balance() {
+        try {
+            while (true) {
+                Thread.sleep(BALANCE_PAUSE);
+                Set<String> names = manifests.source().current().groups().keySet();
+                GroupHandle first =
+                        served(
+                                names.contains(StandaloneManifest.GROUP)
+                                        ? StandaloneManifest.GROUP
+                                        : Collections.min(names));
+                try {
+                    if (names.size() > 1 && first != null && first.view().isReadyLeader()) {
+                        parts.balancer().step();
+                    }
+                } catch (RuntimeException e) {
+                    LOG.warn("balancing is tried again", e);
+                }
+            }
+        } catch (InterruptedException e) {
+            LOG.debug("the node stops", e);
+        }
+    }
+
+    /// Returns whether the manifest was confirmed recently enough to take members out of a group.
+    boolean isFresh() {
+        return own != null ? own.isFresh() : manifests.source().state() == CacheState.FRESH;
+    }
+
+    MemberChoice members() {
+        return members;
+    }
+
+    AdminParts adminParts() {
+        return parts;
+    }
+
+    /// Creates the mover of one of this node's groups.
+    ///
+    /// @param overQuota tests whether a keyspace stores more than its quota
+    GroupMoves movesOf(String name, GroupHandle group, IntPredicate overQuota) {
+        return new GroupMoves(
+                new GroupMoves.Source(name, group, client, catalog, overQuota),
+                manifests.source(),
+                tenants);
+    }
+
+    @Override
+    public void close() {
+        balancing.interrupt();
+        if (own != null) {
+            own.close();
+        }
+        channels.close();
+    }
+}

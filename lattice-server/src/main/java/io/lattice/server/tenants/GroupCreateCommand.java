@@ -1,0 +1,69 @@
+package io.lattice.server.tenants;
+
+import io.lattice.proto.admin.CreateGroupRequest;
+import io.lattice.proto.admin.DescribeClusterRequest;
+import io.lattice.proto.admin.GroupStatus;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.time.Durations;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Implements `lattice group create`.
+@Command(
+        name = "create",
+        sortOptions = false,
+        description = {"Create a Raft group on running nodes, and wait until it can take tenants."})
+final class GroupCreateCommand extends AdminCommand {
+    private static final Duration WAIT_MAX = Duration.ofMinutes(1);
+
+    @Parameters(paramLabel = "GROUP", description = "The group's name.")
+    private String group = "";
+
+    @Option(
+            names = "--nodes",
+            paramLabel = "NODE",
+            split = ",",
+            required = true,
+            description = "Its voters, usually three.")
+    private List<String> nodes = new ArrayList<>();
+
+    GroupCreateCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        CreateGroupRequest request =
+                CreateGroupRequest.newBuilder().setName(group).addAllNodes(nodes).build();
+        GroupStatus status = cluster.admin(admin -> admin.createGroup(request));
+        long end = System.nanoTime() + WAIT_MAX.toNanos();
+        while (!status.getReady()) {
+            if (System.nanoTime() - end > 0) {
+                throw new IOException(
+                        "group %s is not ready after %s: the logs of its nodes say what it waits for"
+                                .formatted(group, Durations.format(WAIT_MAX)));
+            }
+            Thread.sleep(POLL_PAUSE);
+            status =
+                    cluster
+                            .admin(admin ->
+                                    admin.describeCluster(
+                                            DescribeClusterRequest.getDefaultInstance()))
+                            .getGroupsList()
+                            .stream()
+                            .filter(it -> it.getName().equals(group))
+                            .findFirst()
+                            .orElse(status);
+        }
+        say(
+                status,
+                "group %s is ready on %s"
+                        .formatted(group, String.join(", ", status.getNodesList())));
+    }
+}

@@ -1,0 +1,40 @@
+package io.lattice.server.tenants;
+
+import io.lattice.proto.admin.ClusterStatus;
+import io.lattice.proto.admin.DescribeClusterRequest;
+import io.lattice.proto.admin.NodeStatus;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.terminal.Table;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+
+/// Implements `lattice node list`.
+@Command(
+        name = "list",
+        sortOptions = false,
+        description = {"List the nodes and their groups."})
+final class NodeListCommand extends AdminCommand {
+
+    NodeListCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        ClusterStatus status =
+                cluster.admin(admin ->
+                        admin.describeCluster(DescribeClusterRequest.getDefaultInstance()));
+        Table table = new Table("NODE", "RAFT ADDRESS", "STATE", "FREE", "GROUPS");
+        for (NodeStatus node : status.getNodesList()) {
+            table.add(
+                    node.getId(),
+                    node.getRaftAddress(),
+                    (node.getReachable() ? "running" : "unreachable")
+                            + (node.getLeaving() ? ", leaving" : ""),
+                    node.getReachable() ? Table.bytes(node.getFreeBytes()) : "-",
+                    String.join(",", node.getGroupsList()));
+        }
+        print(status.toBuilder().clearGroups().build(), table::print);
+    }
+}

@@ -1,0 +1,48 @@
+package io.lattice.server.tenants;
+
+import io.lattice.proto.admin.RemoveNodeRequest;
+import io.lattice.proto.admin.RemoveNodeResponse;
+import io.lattice.server.client.EtcdClient;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/// Implements `lattice node remove`.
+@Command(
+        name = "remove",
+        sortOptions = false,
+        description = {
+            "Replace a node by other nodes in all its groups, and then remove it.",
+            "Keep the node running until this command has ended, unless it is lost."
+        })
+final class NodeRemoveCommand extends AdminCommand {
+    @Parameters(index = "0", paramLabel = "NODE", description = "The node's cluster.node_id.")
+    private String node = "";
+
+    NodeRemoveCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setId(node).build();
+        RemoveNodeResponse response = cluster.admin(admin -> admin.removeNode(request));
+        String shown = "";
+        while (!response.getWaitingFor().isEmpty()) {
+            if (!response.getWaitingFor().equals(shown)) {
+                shown = response.getWaitingFor();
+                err().println("lattice: waiting for " + shown);
+                err().flush();
+            }
+            Thread.sleep(POLL_PAUSE.multipliedBy(5));
+            response = cluster.admin(admin -> admin.removeNode(request));
+        }
+        say(
+                response,
+                response.getInFirstGroup()
+                        ? "node %s is only in group g1 now: `etcdctl member remove` takes it out of that"
+                                .formatted(node)
+                        : "node %s is removed, and can be stopped".formatted(node));
+    }
+}

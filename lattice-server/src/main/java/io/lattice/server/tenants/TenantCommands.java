@@ -1,0 +1,53 @@
+package io.lattice.server.tenants;
+
+import io.lattice.server.terminal.ParentCommand;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/// Lists the commands of this package.
+public final class TenantCommands {
+    private TenantCommands() {}
+
+    /// Returns the subcommands of `lattice`.
+    public static List<CommandLine> all(Map<String, String> environment) {
+        return List.of(
+                new CommandLine(new TenantParent())
+                        .addSubcommand(new TenantCreateCommand(environment))
+                        .addSubcommand(new TenantListCommand(environment))
+                        .addSubcommand(new TenantShowCommand(environment))
+                        .addSubcommand(new TenantSetCommand(environment))
+                        .addSubcommand(new TenantSuspendCommand(environment))
+                        .addSubcommand(new TenantResumeCommand(environment))
+                        .addSubcommand(new TenantMoveCommand(environment))
+                        .addSubcommand(new TenantEraseCommand(environment))
+                        .addSubcommand(new TenantPromoteCommand(environment)),
+                new CommandLine(new NodeParent())
+                        .addSubcommand(new NodeAddCommand(environment))
+                        .addSubcommand(new NodeListCommand(environment))
+                        .addSubcommand(new NodeRemoveCommand(environment)),
+                new CommandLine(new GroupParent())
+                        .addSubcommand(new GroupCreateCommand(environment))
+                        .addSubcommand(new GroupListCommand(environment)),
+                new CommandLine(new BalanceCommand(environment)));
+    }
+
+    @Command(
+            name = "tenant",
+            description = "Commands about tenants.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class TenantParent extends ParentCommand {}
+
+    @Command(
+            name = "node",
+            description = "Commands about the cluster's nodes.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class NodeParent extends ParentCommand {}
+
+    @Command(
+            name = "group",
+            description = "Commands about Raft groups.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class GroupParent extends ParentCommand {}
+}

@@ -1,0 +1,31 @@
+package io.lattice.server.tenants;
+
+import io.lattice.proto.admin.UpdateTenantRequest;
+import io.lattice.server.client.EtcdClient;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/// Implements `lattice tenant resume`.
+@Command(
+        name = "resume",
+        sortOptions = false,
+        description = {"Serve a suspended tenant again."})
+final class TenantResumeCommand extends AdminCommand {
+    @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
+    private String tenant = "";
+
+    TenantResumeCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        UpdateTenantRequest.Builder request = UpdateTenantRequest.newBuilder().setName(tenant);
+        request.getSettingsBuilder().setActive(true);
+        say(
+                cluster.admin(admin -> admin.updateTenant(request.build())),
+                "tenant " + tenant + " is resumed");
+    }
+}

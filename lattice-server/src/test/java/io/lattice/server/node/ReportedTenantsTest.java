@@ -1,0 +1,34 @@
+package io.lattice.server.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.server.observability.BackupState;
+import io.lattice.server.observability.NodeSnapshot;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ReportedTenantsTest {
+    private static NodeSnapshot.Tenant tenant(String name, long changedSecond, long alarms) {
+        return new NodeSnapshot.Tenant(
+                name, 1, 0, 0, 0, changedSecond, Map.of("NOSPACE", alarms), new BackupState.Off());
+    }
+
+    @Test
+    void beyondTheLimitTheDefaultTenantThenThoseWithAlarmsThenTheActiveOnesAreReported() {
+        List<NodeSnapshot.Tenant> hosted =
+                List.of(
+                        tenant("idle", 0, 0),
+                        tenant("active", Instant.now().getEpochSecond(), 0),
+                        tenant("full", 0, 1),
+                        tenant("default", 0, 0));
+
+        assertThat(ReportedTenants.of(hosted, "default", 3))
+                .extracting(NodeSnapshot.Tenant::name)
+                .containsExactly("default", "full", "active");
+        assertThat(ReportedTenants.of(hosted, "default", 4))
+                .extracting(NodeSnapshot.Tenant::name)
+                .containsExactly("default", "idle", "active", "full");
+    }
+}

@@ -1,0 +1,2 @@
+/// Tests of moves between stores.
+package io.lattice.statemachine.move;
