@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
+	"os/signal"
+	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -21,6 +25,8 @@ type pacedLoad struct {
 	// inFlight bounds the requests that wait for an answer.
 	inFlight chan struct{}
 	requests sync.WaitGroup
+	// answered holds when each request succeeded. The trial's mutex guards it.
+	answered []time.Time
 }
 
 func newPacedLoad(s settings, opened *connections) *pacedLoad {
@@ -47,7 +53,9 @@ func (l *pacedLoad) run(beside func(context.Context)) (result, error) {
 		})
 	})
 	others.Go(func() { beside(ctx) })
-	err := l.measure(ctx)
+	measuring, release := signal.NotifyContext(ctx, syscall.SIGUSR1)
+	defer release()
+	err := l.measure(measuring)
 	stopSending()
 	others.Wait()
 	l.requests.Wait()
@@ -62,7 +70,20 @@ func (l *pacedLoad) run(beside func(context.Context)) (result, error) {
 	}
 	measured := l.result(0)
 	measured.RatePerSecond = l.settings.rate
+	measured.LongestGapMicros = micros(longestGap(l.window.Load(), l.answered))
 	return measured, nil
+}
+
+// longestGap returns the longest part of a closed window that holds none of the times.
+func longestGap(w *window, times []time.Time) time.Duration {
+	var longest time.Duration
+	last := w.start
+	for _, at := range slices.SortedFunc(slices.Values(times), time.Time.Compare) {
+		if w.contains(at) {
+			longest, last = max(longest, at.Sub(last)), at
+		}
+	}
+	return max(longest, w.end.Load().Sub(last))
 }
 
 // send sends the next request. False if too many wait for an answer.
@@ -76,6 +97,8 @@ func (l *pacedLoad) send(ctx context.Context, number int) bool {
 	start := time.Now()
 	kv := l.opened.kv[number%len(l.opened.kv)]
 	key := fmt.Appendf(nil, "paced/%d", number%pacedKeys)
+	// At random, because a tenant in turn could always meet the same connection, or only gets.
+	ctx = inTenant(ctx, rand.Int(), l.settings)
 	l.requests.Go(func() {
 		defer func() { <-l.inFlight }()
 		var err error
@@ -88,11 +111,18 @@ func (l *pacedLoad) send(ctx context.Context, number int) bool {
 			l.failed(err)
 			return
 		}
-		recorder := l.recorder()
-		defer recorder.close()
-		recorder.record(start, time.Now())
+		l.succeeded(start, time.Now())
 	})
 	return true
+}
+
+func (l *pacedLoad) succeeded(start, end time.Time) {
+	recorder := l.recorder()
+	recorder.record(start, end)
+	recorder.close()
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.answered = append(l.answered, end)
 }
 
 // isRead spreads the gets evenly over the requests.

@@ -29,6 +29,8 @@ type result struct {
 
 	ThroughputPerSecond float64 `json:"throughput_per_s"`
 	Latency             latency `json:"latency"`
+	// LongestGapMicros is, of paced and revoke, the longest part of the measured time in which no request succeeded.
+	LongestGapMicros float64 `json:"longest_gap_us,omitempty"`
 
 	ServerCPUMicrosPerOp float64   `json:"server_cpu_us_per_op"`
 	ServerCPUSeconds     []float64 `json:"server_cpu_s"`

@@ -68,6 +68,8 @@ func runOn(s settings, opened *connections) (result, error) {
 		return runRevoke(s, opened)
 	case opPaced:
 		return runPaced(s, opened)
+	case opGrant:
+		return runGrant(s, opened)
 	}
 	l := &load{
 		settings: s, connections: opened, values: valuePool(s), tooManyErrors: make(chan struct{}),

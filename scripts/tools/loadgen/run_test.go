@@ -80,6 +80,30 @@ func TestPacedRequestsKeepToTheRate(t *testing.T) {
 	}
 }
 
+func TestTheLongestGapIncludesTheEdgesOfTheWindow(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	w, end := &window{start: at(10)}, at(20)
+	w.end.Store(&end)
+	for want, times := range map[time.Duration][]time.Time{
+		10 * time.Second: nil,
+		7 * time.Second:  {at(18), at(1), at(11)},
+		6 * time.Second:  {at(9), at(16)},
+		8 * time.Second:  {at(12), at(40)},
+	} {
+		if got := longestGap(w, times); got != want {
+			t.Errorf("%v: the longest gap is %v, want %v", times, got, want)
+		}
+	}
+}
+
+func TestGrantedLeasesAreCounted(t *testing.T) {
+	got, err := run(settingsOf(t, "--endpoints", startEtcd(t), "--op", opGrant, "--leases", "40", "--clients", "4"))
+
+	if err != nil || got.Ops != 40 || got.Errors != 0 {
+		t.Errorf("%+v (%v)", got, err)
+	}
+}
+
 func TestGetsAreSpreadEvenly(t *testing.T) {
 	reads := 0
 	for number := 1; number <= 100; number++ {

@@ -30,11 +30,13 @@ const (
 	opExpiry = "expiry"
 	// opRevoke puts and gets at a fixed rate beside the revoke of a lease with many keys.
 	opRevoke = "revoke"
-	// opPaced puts and gets at a fixed rate.
+	// opPaced puts and gets at a fixed rate. SIGUSR1 ends its measured time early.
 	opPaced = "paced"
+	// opGrant grants leases for an hour, and leaves them in the store.
+	opGrant = "grant"
 )
 
-var operations = []string{opPut, opGetLinearizable, opGetSerializable, opMixed, opList, opCount, opFill, opWatch, opKeepAlive, opExpiry, opRevoke, opPaced}
+var operations = []string{opPut, opGetLinearizable, opGetSerializable, opMixed, opList, opCount, opFill, opWatch, opKeepAlive, opExpiry, opRevoke, opPaced, opGrant}
 
 // clientsPerConnection is the default density: an etcd client multiplexes, and a connection costs both sides more CPU time
 // than a stream on one that exists.
@@ -80,7 +82,7 @@ func parseSettings(arguments []string) (settings, error) {
 	flags.IntVar(&s.clients, "clients", 1, "requests in flight")
 	flags.IntVar(&s.connections, "connections", 0,
 		fmt.Sprintf("connections over all endpoints; 0 is one per %d clients, and one per endpoint at least", clientsPerConnection))
-	flags.DurationVar(&s.duration, "duration", 10*time.Second, "measured time")
+	flags.DurationVar(&s.duration, "duration", 10*time.Second, "measured time; SIGUSR1 ends that of paced early")
 	flags.DurationVar(&s.warmup, "warmup", 2*time.Second, "time under load before measuring")
 	flags.IntVar(&s.keySize, "key-size", 16, "bytes")
 	flags.IntVar(&s.valueSize, "value-size", 256, "bytes")
@@ -92,7 +94,7 @@ func parseSettings(arguments []string) (settings, error) {
 	flags.BoolVar(&s.watchKeys, "watch-keys", false, "a range is a single key, not a prefix")
 	flags.BoolVar(&s.unread, "unread", false, "watchers don't read their events; what is counted are the puts")
 	flags.IntVar(&s.leaseKeys, "lease-keys", 1000, "keys of the lease of revoke")
-	flags.IntVar(&s.leases, "leases", 1000, "leases of keepalive and expiry")
+	flags.IntVar(&s.leases, "leases", 1000, "leases of keepalive, expiry and grant")
 	flags.Uint64Var(&s.seed, "seed", 1, "of the choice of keys and values")
 	flags.StringVar(&s.caCert, "cacert", "", "CA certificates (PEM) that the servers' are checked with; turns TLS on")
 	flags.StringVar(&s.cert, "cert", "", "client certificate (PEM)")
@@ -143,9 +145,9 @@ func (s settings) check() error {
 		return fmt.Errorf("--op %q is none of %s", s.op, strings.Join(operations, ", "))
 	case s.clients < 1 || s.connections < 0 || s.keySpace < 1:
 		return errors.New("--clients and --key-space must be at least 1, --connections at least 0")
-	case len(s.tenants) > 0 && slices.Contains([]string{opWatch, opKeepAlive, opExpiry, opRevoke, opPaced}, s.op):
+	case len(s.tenants) > 0 && slices.Contains([]string{opWatch, opKeepAlive, opExpiry, opRevoke}, s.op):
 		return fmt.Errorf("--tenants is not for --op %s", s.op)
-	case len(s.tenants) > s.clients:
+	case len(s.tenants) > s.clients && s.op != opPaced:
 		return fmt.Errorf("--clients %d leaves some of the %d tenants without one", s.clients, len(s.tenants))
 	case s.connections > 0 && s.connections < len(s.endpoints):
 		return fmt.Errorf("--connections %d leaves some of the %d endpoints without one", s.connections, len(s.endpoints))
