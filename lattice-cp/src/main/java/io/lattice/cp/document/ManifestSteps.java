@@ -10,8 +10,9 @@ import java.util.TreeSet;
 
 /// Validates the transition from one manifest (the cluster's tenants and Raft groups) to the next.
 /// A tenant may not lower its routing epoch (the counter that invalidates commands routed earlier),
-/// and only a move changes its group. A Raft group must keep at least one of its voters, or the nodes would
-/// bootstrap it a second time. Only tenants and groups that are in both manifests are checked.
+/// and only a move changes its group. A Raft group must keep at least one of its voters, or the
+/// nodes would bootstrap it a second time. Only tenants and groups that are in both manifests are
+/// checked.
 public final class ManifestSteps {
     private ManifestSteps() {}
 

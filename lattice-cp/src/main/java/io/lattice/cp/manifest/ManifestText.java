@@ -13,8 +13,9 @@ import java.util.stream.Collectors;
 /// Renders all values of a manifest as text, from which the digest is computed when the manifest
 /// has no source documents.
 ///
-/// The text equals the records' generated `toString` output, except that it omits the stay of a tenant that has always been in its group, so that older digests remain valid. It is built explicitly because the
-/// generated methods make the JVM create fifty classes at every node start.
+/// The text equals the records' generated `toString` output, except that it omits the stay of a
+/// tenant that has always been in its group, so that older digests remain valid. It is built
+/// explicitly because the generated methods make the JVM create fifty classes at every node start.
 final class ManifestText {
     private ManifestText() {}
 

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 /// Lists the descriptors of the client port's gRPC services, including those that respond with
 /// Unimplemented. The JSON gateway derives its HTTP paths from them.
 public final class EtcdServices {
-    /// etcd's API and Lattice's own service. They belong to a tenant, and the JSON gateway serves them too.
+    /// etcd's API and Lattice's own service. They belong to a tenant, and the JSON gateway serves
+    /// them too.
     public static final List<ServiceDescriptor> API =
             List.of(
                     KVGrpc.getServiceDescriptor(),

@@ -108,8 +108,8 @@ public record TestCertificates(Path folder) {
         }
     }
 
-    /// Returns one of the client certificate's names other than `client`. It needs several, because
-    /// a manifest maps each name to only one tenant.
+    /// Returns one of the client certificate's names other than `client`. Each can stand for one
+    /// tenant.
     ///
     /// @param number 1 to [#TENANTS]
     public static String clientIdentity(int number) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
@@ -44,8 +43,6 @@ class GroupsTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
     private static final List<String> EVERYWHERE = List.of("default", "acme", "umbrella");
 
-    private static final String ELSEWHERE =
-            "\"elsewhere\" is in group g3, which this node does not serve";
     private static final String LEADING = "lattice_group_leading{group=\"%s\",}";
 
     private ControlPlane cp;
@@ -99,9 +96,8 @@ class GroupsTest {
         }
         assertThat(put(0, "elsewhere", "here")).isEqualTo(2);
         assertThat(get(1, "elsewhere")).isEqualTo("here");
-        StatusRuntimeException refused = getRefused(2);
-        assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-        assertThat(refused.getStatus().getDescription()).contains(ELSEWHERE);
+        assertThat(isMember(2, "g3")).isFalse();
+        assertThat(get(2, "elsewhere")).as("relayed").isEqualTo("here");
         for (String group : groups) {
             assertThat(leaders(group)).as("leaders of " + group).isEqualTo(1);
         }
@@ -160,9 +156,7 @@ class GroupsTest {
         Await.until(
                 "the node serves the group",
                 LIMIT,
-                () ->
-                        metricOrZero(2, "lattice_group_leader_elected{group=\"g3\",}") == 1
-                                && get(2, "elsewhere").equals("here"),
+                () -> isMember(2, "g3") && get(2, "elsewhere").equals("here"),
                 lattice::logTails);
         // Now that there are three, one may be away.
         lattice.kill(0);
@@ -195,6 +189,12 @@ class GroupsTest {
                 lattice::logTails);
     }
 
+    /// A response does not prove this, because a node relays the calls of other groups.
+    private boolean isMember(int node, String group) throws Exception {
+        return metricOrZero(node, "lattice_group_leader_elected{group=\"%s\",}".formatted(group))
+                == 1;
+    }
+
     private int led(int node) {
         return (int)
                 scrape(node)
@@ -213,7 +213,7 @@ class GroupsTest {
         cp.putGroup("g3", lattice, other, (leader + 2) % 3);
         awaitGone(leader, "g3");
         assertThat(put(other, "elsewhere", "two are left")).isPositive();
-        assertThat(getRefused(leader).getStatus().getDescription()).contains(ELSEWHERE);
+        assertThat(get(leader, "elsewhere")).as("relayed").isEqualTo("two are left");
         assertThat(groupsOnDisk(leader)).isEqualTo(3);
         for (Path directory : lattice.node(leader).stores()) {
             try (Stream<Path> left = Files.list(directory.resolve("left"))) {
@@ -232,7 +232,7 @@ class GroupsTest {
         Await.until(
                 "the node serves the group again",
                 LIMIT,
-                () -> get(back, "elsewhere").equals("without it"),
+                () -> isMember(back, "g3") && get(back, "elsewhere").equals("without it"),
                 lattice::logTails);
         lattice.kill(other);
         Await.until(
@@ -264,7 +264,7 @@ class GroupsTest {
         Await.until(
                 "the node serves the group again",
                 LIMIT,
-                () -> get(away, "elsewhere").equals("without it again"),
+                () -> isMember(away, "g3") && get(away, "elsewhere").equals("without it again"),
                 lattice::logTails);
         assertThat(lattice.process(away).logText())
                 .contains("this node was taken out of group g3")
@@ -329,7 +329,7 @@ class GroupsTest {
         awaitThatAIsNotOpened(former);
         assertThat(get(0, "acme")).isEqualTo("still");
         assertThat(getRefused(0).getStatus().getDescription())
-                .contains("\"elsewhere\" is in group a, which this node does not serve");
+                .contains("\"elsewhere\" is in group a, and this node reaches no member");
     }
 
     /// @param from characters of the log that are older

@@ -16,6 +16,9 @@ import io.lattice.it.manifest.ControlPlane;
 import io.lattice.proto.admin.CreateTenantRequest;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.proto.manifest.TenantDocument;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,6 +127,29 @@ class GrowingClusterTest {
         assertThat(grown.kv(1, "acme").range(everything().setCountOnly(true).build()).getCount())
                 .isEqualTo(LARGE_KEYS + 1);
         grown.cluster().close();
+    }
+
+    @Test
+    void aMoveOntoAGroupWithoutRoomIsRefused() throws IOException {
+        String data =
+                Files.createDirectories(CLUSTERS.directory("room").resolve("n2/data")).toString();
+        Command.run(
+                        GrownCluster.LIMIT,
+                        List.of("mount", "-t", "tmpfs", "-o", "size=200m", "none", data))
+                .orThrow();
+        try {
+            GrownCluster grown = GrownCluster.start(CLUSTERS, "room", 1, 2, "");
+            grown.createGroup("g2", 1);
+            grown.createTenant("acme", "g1");
+            TenantDocument before = grown.show("acme").getDocument();
+
+            assertThatThrownBy(() -> grown.startMove("acme", "g2"))
+                    .hasMessageContainingAll("group g2 has no room", "free bytes on node n2");
+            assertThat(grown.show("acme").getDocument()).isEqualTo(before);
+            grown.cluster().close();
+        } finally {
+            Command.run(GrownCluster.LIMIT, List.of("umount", "-l", data)).orThrow();
+        }
     }
 
     @Test

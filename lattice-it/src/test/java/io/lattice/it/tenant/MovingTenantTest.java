@@ -46,7 +46,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What clients see while their tenant moves between g1 on n1 and g2 on n2. The node n3 is in no group, so it relays every call.
+/// What clients see while their tenant moves between g1 on n1 and g2 on n2. The node n3 is in no
+/// group, so it relays every call.
 class MovingTenantTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The commands for tenants, nodes and groups on real nodes without a control plane: n1 is the first group, and n2 and n3 have joined.
+/// The commands for tenants, nodes and groups on real nodes without a control plane: n1 is the
+/// first group, and n2 and n3 have joined.
 class TenantCommandsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -248,13 +249,16 @@ class TenantCommandsTest {
                 "group g2 does not respond");
         assertThat(grown.show("old").getDocument().getMoveTo()).isEmpty();
         cluster.kill(0);
+        cluster.kill(2);
         cluster.startNode(1);
+        cluster.startNode(2);
 
         grown.await("n3 relays to n2", () -> grown.get(2, "steady", "k").equals("v"));
         cluster.startNode(0);
         cluster.awaitReady();
         grown.await("n1 reaches g2", () -> grown.get(0, "steady", "k").equals("v"));
         erase("steady");
+        assertThat(cluster.process(2).logText()).doesNotContain(" ERROR ");
     }
 
     @Test

@@ -27,6 +27,9 @@ record IdentityFile(List<Path> directories) {
     /// identity.
     private static final String MANIFEST_COPY = "MANIFEST";
 
+    /// The name of the local copy of the catalog, which a node also has before its first group.
+    private static final String CATALOG_COPY = "CATALOG";
+
     private static final String NAME = "IDENTITY";
     private static final String SCRATCH_NAME = NAME + ".tmp";
 
@@ -75,6 +78,7 @@ record IdentityFile(List<Path> directories) {
                                     // The control plane's manifest arrives before the node is
                                     // assigned to a group.
                                     && !name.startsWith(MANIFEST_COPY)
+                                    && !name.startsWith(CATALOG_COPY)
                                     && !RestoredState.isFolderOfRestore(name)
                                     && !name.startsWith(NAME))
                     .findFirst()

@@ -191,10 +191,13 @@ public final class CatalogManifest implements ManifestSource {
         save();
     }
 
-    /// Keeps the file up to date from now on. A node that waits to be added leaves no file.
+    /// Keeps the file up to date from now on. The node must have locked its data directory. A node
+    /// that waits to be added has not, and so leaves no file.
     synchronized void startSaving() {
-        saving = true;
-        save();
+        if (!saving) {
+            saving = true;
+            save();
+        }
     }
 
     synchronized boolean isSaving() {

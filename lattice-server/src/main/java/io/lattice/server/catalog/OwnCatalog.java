@@ -63,19 +63,19 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     /// Waits until the catalog lists a node that is not in the first group. A node that was listed
     /// before does not wait, because it may have groups that need it.
     public void awaitListed(String nodeId, String raftAddress) throws InterruptedException {
+        if (manifest.isSaving() && manifest.current().nodes().containsKey(nodeId)) {
+            return;
+        }
         long remindedNanos = System.nanoTime() - REMINDER.toNanos();
-        while (!manifest.isSaving() || !manifest.current().nodes().containsKey(nodeId)) {
+        while (true) {
             String reason;
             try {
                 if (read(POLL_PAUSE).manifest().nodes().containsKey(nodeId)) {
-                    manifest.startSaving();
+                    return;
                 }
                 reason = "run `lattice node add %s %s`".formatted(nodeId, raftAddress);
             } catch (StatusRuntimeException e) {
                 reason = "cluster.join: " + e.getStatus().getDescription();
-            }
-            if (manifest.isSaving()) {
-                return;
             }
             if (System.nanoTime() - remindedNanos >= REMINDER.toNanos()) {
                 remindedNanos = System.nanoTime();
@@ -101,6 +101,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
                 reading.unlock();
             }
         }
+        manifest.startSaving();
         thread.start();
     }
 

@@ -1,6 +1,5 @@
 package io.lattice.server.config;
 
-import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
 import io.lattice.gateway.security.SignMethod;

@@ -387,8 +387,9 @@ final class HostedGroup {
         return ready.isDone();
     }
 
-    /// Returns whether this node is a learner in etcd's sense. In a group that follows the manifest it
-    /// never is, because listeners (non-voting replicas) there serve every request that followers serve.
+    /// Returns whether this node is a learner in etcd's sense. In a group that follows the manifest
+    /// it never is, because listeners (non-voting replicas) there serve every request that
+    /// followers serve.
     boolean learns() {
         return agreed && raft.view().isListener();
     }

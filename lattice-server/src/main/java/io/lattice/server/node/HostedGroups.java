@@ -197,8 +197,8 @@ final class HostedGroups {
         };
     }
 
-    /// Begins to open a group, or returns null if it is not to be opened. The result is empty for a group
-    /// that this node turns out to have left already.
+    /// Begins to open a group, or returns null if it is not to be opened. The result is empty for a
+    /// group that this node turns out to have left already.
     private synchronized @Nullable CompletableFuture<Optional<HostedGroup>> begin(
             Placement placement) {
         String name = placement.group();

@@ -42,9 +42,9 @@ import org.slf4j.LoggerFactory;
 
 /// Collects a node's current state into a [NodeSnapshot] for the metrics and the status page. A
 /// dedicated thread periodically runs the expensive checks: it probes whether linearizable reads
-/// succeed, asks the other members to respond, and counts the keys of each tenant. A snapshot contains the latest results of those
-/// checks, so they can lag behind its other values. The key count of a large tenant may be an
-/// estimate.
+/// succeed, asks the other members to respond, and counts the keys of each tenant. A snapshot
+/// contains the latest results of those checks, so they can lag behind its other values. The key
+/// count of a large tenant may be an estimate.
 final class NodeObserver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeObserver.class);
     private static final long PROBE_MS = 2_000;

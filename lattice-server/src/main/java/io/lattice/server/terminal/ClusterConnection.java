@@ -3,7 +3,6 @@ package io.lattice.server.terminal;
 import com.google.common.base.Splitter;
 import com.google.common.base.Strings;
 import io.lattice.gateway.wire.HostPort;
-import io.lattice.proto.command.Login;
 import io.lattice.server.client.ClusterAddress;
 import java.net.URI;
 import java.net.URISyntaxException;

@@ -34,8 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A seeded simulation of moves among three groups. Steps are lost, late and repeated, movers overlap, stores crash, and clients
-/// write and compact between any two steps. [Seeds] says how to play one again.
+/// A seeded simulation of moves among three groups. Steps are lost, late and repeated, movers
+/// overlap, stores crash, and clients write and compact between any two steps. [Seeds] says how to
+/// play one again.
 class MoveSimulationTest {
     private static final int GROUPS = 3;
     private static final int MOVES = 8;
@@ -169,7 +170,8 @@ class MoveSimulationTest {
         }
     }
 
-    /// Sends a command to every group that ever had the keyspace. Only the one that serves it may apply it.
+    /// Sends a command to every group that ever had the keyspace. Only the one that serves it may
+    /// apply it.
     private void write() {
         long lease = 1 + random.nextInt(5);
         Command command =

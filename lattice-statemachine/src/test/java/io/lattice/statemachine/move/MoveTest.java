@@ -72,7 +72,8 @@ class MoveTest {
         return sites.store(group).read(query -> query.range(KEYSPACE, range("\0", "\0")));
     }
 
-    /// Fills the keyspace so that one revision and the leases each take several parts, and the erasure several steps.
+    /// Fills the keyspace so that one revision and the leases each take several parts, and the
+    /// erasure several steps.
     private static void fill(Sites sites) {
         TxnRequest.Builder large = TxnRequest.newBuilder();
         List<Command> grants = new ArrayList<>();

@@ -31,7 +31,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// The stores of several groups, between which one keyspace moves. After every step it checks that at most one of them has the keyspace.
+/// The stores of several groups, between which one keyspace moves. After every step it checks that
+/// at most one of them has the keyspace.
 final class Sites implements AutoCloseable {
     static final int KEYSPACE = 1;
 
@@ -72,7 +73,8 @@ final class Sites implements AutoCloseable {
         return store(group).store().keyspaces().get(KEYSPACE);
     }
 
-    /// The groups that would serve a client. One without any record is only asked if the tenant began there.
+    /// The groups that would serve a client. One without any record is only asked if the tenant
+    /// began there.
     List<Integer> residents() {
         return IntStream.range(0, stores.size())
                 .filter(group -> state(group).isResidentSince(group == 0 ? 0 : 1))
