@@ -10,6 +10,8 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
 import io.netty.util.internal.ThreadExecutorMap;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -43,6 +45,10 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
 
     /// The listener of the current attempt, or null between two attempts.
     private ServerCall.@Nullable Listener<Q> service;
+
+    /// The messages of a stream that have arrived while an attempt was starting. gRPC delivers a
+    /// waiting message at once when the service asks for one, which is before it returns its listener.
+    private final List<Q> early = new ArrayList<>(0);
 
     private volatile @Nullable Q request;
     private volatile boolean received;
@@ -127,6 +133,8 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         if (kept != null && !attempt.closed) {
             started.onMessage(kept);
         }
+        early.forEach(started::onMessage);
+        early.clear();
         if (halfClosed && !attempt.closed) {
             started.onHalfClose();
         }
@@ -143,6 +151,8 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         }
         if (service != null) {
             service.onMessage(message);
+        } else if (!singleRequest) {
+            early.add(message);
         }
     }
 

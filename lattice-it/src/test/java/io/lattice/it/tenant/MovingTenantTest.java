@@ -114,6 +114,30 @@ class MovingTenantTest {
         assertThat(seen).isEqualTo(LongStream.rangeClosed(2, last).boxed().toList());
     }
 
+    /// The stream's first request waits while its call is routed again, and must not get lost.
+    @Test
+    void aWatchThatIsOpenedDuringAMoveIsAnswered() {
+        grown.createTenant("watched", "g1");
+        grown.put(0, "watched", "k", "v");
+        CompletableFuture<Void> moves =
+                CompletableFuture.runAsync(
+                        () ->
+                                IntStream.range(0, 6)
+                                        .forEach(move ->
+                                                grown.move("watched", move % 2 == 0 ? "g2" : "g1")),
+                        Thread::startVirtualThread);
+        int answered = 0;
+        for (int i = 0; !moves.isDone(); i++) {
+            try (WatchRecorder watch = watchFrom(i % 3, "watched", 2)) {
+                watch.await(
+                        "the event or the end", it -> it.end() != null || !it.events(0).isEmpty());
+                answered += watch.events(0).size();
+            }
+        }
+        moves.join();
+        assertThat(answered).isPositive();
+    }
+
     private static WatchRecorder watchFrom(int node, String tenant, long revision) {
         WatchRecorder watch = WatchRecorder.open(grown.channel(node, tenant));
         watch.create(
