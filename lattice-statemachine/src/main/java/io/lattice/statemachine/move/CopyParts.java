@@ -16,11 +16,10 @@ import java.io.IOException;
 /// one command. One part is in flight at a time.
 final class CopyParts {
     /// The size of a part, unless it is a single record.
-    private static final int PART_BYTES = 256 << 10;
+    private static final int PART_BYTES = 1 << 20;
 
-    /// What a lease counts as. It is far more than its encoding, because applying it takes about as
-    /// long as applying a small change.
-    private static final int LEASE_BYTES = 128;
+    /// The least that a record or a lease counts as. This bounds the time that applying a part takes.
+    private static final int ITEM_BYTES_MIN = 512;
 
     /// Applies a part in the target.
     @FunctionalInterface
@@ -56,13 +55,13 @@ final class CopyParts {
     void add(HistoryRecord record) throws IOException, InterruptedException {
         if (!record.hasChange()
                 || PortableChanges.revision(record.getChange()).compareTo(position()) > 0) {
-            makeRoom(record.getSerializedSize());
+            makeRoom(Math.max(ITEM_BYTES_MIN, record.getSerializedSize()));
             part.addRecords(record);
         }
     }
 
     void addLease(long id, long ttlSeconds, long leftMs) throws IOException, InterruptedException {
-        makeRoom(LEASE_BYTES);
+        makeRoom(ITEM_BYTES_MIN);
         part.addLeaseIds(id).addLeaseTtls(ttlSeconds).addLeaseLeftMs(leftMs);
     }
 
