@@ -25,7 +25,8 @@ final class ManifestBuilder {
     static Manifest build(
             ManifestDocuments documents,
             TenantDefaults defaults,
-            Map<String, Manifest.Group> implied) {
+            Map<String, Manifest.Group> implied,
+            String digest) {
         Map<String, Manifest.Tenant> tenants = new HashMap<>();
         documents
                 .tenants()
@@ -37,7 +38,7 @@ final class ManifestBuilder {
                 .nodes()
                 .forEach((id, node) ->
                         nodes.put(id, new Manifest.Replica(id, node.getRaftAddress())));
-        return new Manifest(tenants, groups, nodes, documents.digest());
+        return new Manifest(tenants, groups, nodes, digest);
     }
 
     private static Manifest.Tenant tenant(

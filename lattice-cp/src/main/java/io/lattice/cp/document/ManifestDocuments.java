@@ -75,11 +75,11 @@ public final class ManifestDocuments {
     ///
     /// @param values every key under [#PREFIX]
     public static Outcome parse(Map<String, ByteString> values) {
-        return parse(values, Set.of());
+        return parse(values, new DocumentDraft(Set.of()));
     }
 
-    /// Parses the documents of a cluster in which some groups exist without a document.
-    public static Outcome parse(Map<String, ByteString> values, Set<String> impliedGroups) {
+    /// Parses documents into a draft that may have others already, and validates all of them.
+    static Outcome parse(Map<String, ByteString> values, DocumentDraft draft) {
         if (values.size() > DOCUMENTS_MAX) {
             return new Outcome.Refused(
                     List.of(
@@ -90,7 +90,6 @@ public final class ManifestDocuments {
                                     "at most " + DOCUMENTS_MAX)));
         }
         List<Problem> problems = new ArrayList<>();
-        DocumentDraft draft = new DocumentDraft(impliedGroups);
         new TreeMap<>(values).forEach((key, value) -> read(key, value, draft, problems));
         return check(draft, problems);
     }
@@ -253,15 +252,10 @@ public final class ManifestDocuments {
     ///
     /// @param defaults the node's configured values for settings that a document omits
     public Manifest manifest(TenantDefaults defaults) {
-        return manifest(defaults, Map.of());
+        return ManifestBuilder.build(this, defaults, Map.of(), digest());
     }
 
-    /// Builds a node's manifest from these documents and from the groups that have none.
-    public Manifest manifest(TenantDefaults defaults, Map<String, Manifest.Group> implied) {
-        return ManifestBuilder.build(this, defaults, implied);
-    }
-
-    private static String digest(SortedMap<String, String> canonical) {
+    static String digest(SortedMap<String, String> canonical) {
         StringBuilder text = new StringBuilder();
         canonical.forEach((key, json) -> text.append(key).append(' ').append(json).append('\n'));
         return Sha256.tagged(text.toString().getBytes(StandardCharsets.UTF_8));

@@ -1,8 +1,8 @@
 package io.lattice.server.catalog;
 
 import com.google.protobuf.ByteString;
+import io.lattice.cp.document.CatalogDocuments;
 import io.lattice.cp.document.DocumentDraft;
-import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.TenantDefaults;
 import io.lattice.cp.document.TenantDocuments;
 import io.lattice.cp.manifest.Manifest;
@@ -53,7 +53,7 @@ public final class CatalogManifest implements ManifestSource {
     /// @param documents the stored documents; there are none if the catalog was never changed
     record Held(
             CatalogCopy copy,
-            ManifestDocuments documents,
+            CatalogDocuments documents,
             Manifest.Group first,
             Manifest manifest) {}
 
@@ -76,31 +76,26 @@ public final class CatalogManifest implements ManifestSource {
         if (copy == null) {
             copy = CatalogCopy.newBuilder().setRevision(Revision.EMPTY).build();
         }
-        this.held = hold(copy, parse(copy), first);
+        this.held = hold(copy, parse(copy, CatalogDocuments.empty(FIRST)), first);
         warnIfIgnored();
     }
 
-    private static ManifestDocuments parse(CatalogCopy copy) throws IOException {
+    private static CatalogDocuments parse(CatalogCopy copy, CatalogDocuments earlier)
+            throws IOException {
         Map<String, ByteString> values = new HashMap<>();
         copy.getDocumentsList()
                 .forEach(document -> values.put(document.getKey(), document.getValue()));
-        return switch (ManifestDocuments.parse(values, Set.of(FIRST))) {
-            case ManifestDocuments.Outcome.Good(ManifestDocuments documents) -> documents;
-            case ManifestDocuments.Outcome.Refused refused ->
-                    throw new IOException(
-                            "this version cannot read the catalog: "
-                                    + refused.problems().getFirst());
-        };
+        return earlier.replacedBy(values);
     }
 
-    private Held hold(CatalogCopy copy, ManifestDocuments documents, Manifest.Group known) {
+    private Held hold(CatalogCopy copy, CatalogDocuments documents, Manifest.Group known) {
         Manifest.Group first = founder || copy.getFirstGroupCount() == 0 ? known : firstGroup(copy);
         Map<String, Manifest.Group> implied = Map.of(FIRST, first);
         return new Held(
                 copy,
                 documents,
                 first,
-                documents.tenants().isEmpty()
+                documents.isEmpty()
                         ? new Manifest(configured, implied)
                         : documents.manifest(defaults, implied));
     }
@@ -144,7 +139,7 @@ public final class CatalogManifest implements ManifestSource {
 
     /// Returns whether the catalog was ever changed, and so defines the tenants.
     public boolean hasCatalog() {
-        return !held.documents.tenants().isEmpty();
+        return !held.documents.isEmpty();
     }
 
     Held held() {
@@ -183,8 +178,12 @@ public final class CatalogManifest implements ManifestSource {
         if (same && copy.getFirstGroupList().equals(before.copy.getFirstGroupList())) {
             return;
         }
-        held = hold(copy.build(), same ? before.documents : parse(response), before.first);
-        if (before.documents.tenants().isEmpty()) {
+        held =
+                hold(
+                        copy.build(),
+                        same ? before.documents : parse(response, before.documents),
+                        before.first);
+        if (before.documents.isEmpty()) {
             warnIfIgnored();
         }
         follower.accept(held.manifest);

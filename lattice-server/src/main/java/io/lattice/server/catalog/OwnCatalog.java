@@ -181,9 +181,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
 
         @Override
         public DocumentDraft draft() {
-            return held.documents().tenants().isEmpty()
-                    ? manifest.founding()
-                    : held.documents().draft();
+            return held.documents().isEmpty() ? manifest.founding() : held.documents().draft();
         }
 
         @Override
