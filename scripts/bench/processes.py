@@ -21,7 +21,7 @@ def cpu_seconds(pid: int) -> float:
     return time.clock_gettime(~pid << 3 | 2)
 
 
-def holdings(pid):
+def holdings(pid: int) -> dict[str, int]:
     """Resident memory in bytes (of that, what isn't backed by files), threads, open files."""
     status = dict(line.split(":", 1) for line in _text(pid, "status").splitlines())
     return {
@@ -37,22 +37,22 @@ def peak_resident_bytes(pid: int) -> int:
     return _kib(_text(pid, "status").split("VmHWM:")[1])
 
 
-def find_jcmd(distribution):
+def find_jcmd(distribution: pathlib.Path) -> pathlib.Path | str | None:
     """The Java runtime's tool that talks to a running JVM, or None."""
     own = distribution / "runtime" / "bin" / "jcmd"
     return own if own.exists() else shutil.which("jcmd")
 
 
-def collect_garbage(jcmd, pid):
+def collect_garbage(jcmd: pathlib.Path | str, pid: int) -> dict[str, int]:
     """Makes a JVM collect all its garbage; returns the bytes of its heap that are in use then and those it has committed."""
     _ask(jcmd, pid, "GC.run")
     return heap(_ask(jcmd, pid, "GC.heap_info"))
 
 
 def heap(info):
-    """From the answer of GC.heap_info."""
-    committed, used = re.search(r"committed (\d+)K, used (\d+)K", info).groups()
-    return {"heap_used_bytes": int(used) * 1024, "heap_committed_bytes": int(committed) * 1024}
+    """From the answer of GC.heap_info. The serial collector has one line for each generation."""
+    committed, used = zip(*re.findall(r"(?:committed|total) (\d+)K, used (\d+)K", info))
+    return {"heap_used_bytes": sum(map(int, used)) * 1024, "heap_committed_bytes": sum(map(int, committed)) * 1024}
 
 
 def thread_names(jcmd, pid):

@@ -4,10 +4,14 @@ import subprocess
 import sys
 
 
-def build(root, *tools: str) -> None:
-    """The tools, and a release of Lattice unless dist/lattice is one: a quick build lacks the class cache, and would be slower."""
+def build_tools(root, *tools: str) -> None:
     if subprocess.run([root / "scripts" / "tools" / "build", *tools], check=False).returncode != 0:
         sys.exit(f"bench: {' and '.join(tools)} are built from Go; see above for what is missing")
+
+
+def build(root, *tools: str) -> None:
+    """The tools, and a release of Lattice unless dist/lattice is one: a quick build lacks the class cache, and would be slower."""
+    build_tools(root, *tools)
     if (root / "dist" / "lattice" / "lib" / "lattice.aot").exists():
         return
     if subprocess.run([root / "scripts" / "dist"], check=False).returncode != 0:
