@@ -27,6 +27,8 @@ const (
 	groups      = "groups"
 	rogueTenant = "rogue-tenant"
 	withBackup  = "backup"
+	moves       = "moves"
+	relays      = "relays"
 )
 
 // conditionKinds has the percentage of clusters that get each condition, and whether etcd can have it.
@@ -46,6 +48,8 @@ var conditionKinds = []struct {
 	{groups, 25, false},
 	{rogueTenant, 25, false},
 	{withBackup, 30, false},
+	{moves, 50, false},
+	{relays, 50, false},
 }
 
 const (
@@ -91,8 +95,8 @@ func drawConditions(s settings, seed uint64) (conditions, error) {
 			return c, nil
 		}
 	}
-	return conditions{}, errors.New("no cluster fits these options: users and resizing exclude each other, and some faults and " +
-		"abuses need a certain cluster (docs/testing.md)")
+	return conditions{}, errors.New("no cluster fits these options: resizing excludes users and moves, relays need three nodes " +
+		"and exclude groups, and some faults and abuses need a certain cluster (docs/testing.md)")
 }
 
 func newConditions(s settings, random *rand.Rand) conditions {
@@ -103,12 +107,16 @@ func newConditions(s settings, random *rand.Rand) conditions {
 			c.names = append(c.names, kind.name)
 		}
 	}
-	if c.has(resizing) && !slices.Contains(s.with, users) {
-		c.names = slices.DeleteFunc(c.names, func(name string) bool { return name == users })
+	if c.has(resizing) {
+		c.drop(s, users, moves)
+	}
+	if !c.has(moves) || c.has(groups) {
+		c.drop(s, relays)
 	}
 	c.setup = cluster.Setup{
 		Server: s.server, Size: []int{3, 3, 5}[random.IntN(3)],
 		TLS: c.has(withTLS), SmallHeap: c.has(smallHeap), LongLog: c.has(longLog), Backup: c.has(withBackup),
+		Moves: c.has(moves), Relays: c.has(relays),
 	}
 	if c.has(resizing) {
 		c.setup.Size, c.setup.Spares = []int{1, 1, 2}[random.IntN(3)], roundsPerCluster
@@ -117,6 +125,9 @@ func newConditions(s settings, random *rand.Rand) conditions {
 	if c.has(largeStore) {
 		c.setup.Size = min(c.setup.Size, 3)
 		c.ballastBytes = (200 + random.Int64N(101)) * megabyte
+	}
+	if c.has(moves) {
+		c.setup.Size = min(c.setup.Size, 3)
 	}
 	if s.nodes != 0 {
 		c.setup.Size = s.nodes
@@ -135,20 +146,26 @@ func newConditions(s settings, random *rand.Rand) conditions {
 	return c
 }
 
+// drop takes conditions away, unless the options ask for them.
+func (c *conditions) drop(s settings, names ...string) {
+	c.names = slices.DeleteFunc(c.names, func(name string) bool { return slices.Contains(names, name) && !slices.Contains(s.with, name) })
+}
+
 func (c *conditions) addTenants(random *rand.Rand) {
-	specs := []cluster.TenantSpec{{Name: cluster.DefaultTenant, Group: "g1"}}
+	specs := []cluster.TenantSpec{{Name: cluster.DefaultTenant, Group: cluster.FirstGroup}}
 	if c.has(tenants) {
-		specs = append(specs, cluster.TenantSpec{Name: "neighbor", Group: "g1"})
+		specs = append(specs, cluster.TenantSpec{Name: "neighbor", Group: cluster.FirstGroup})
 	}
 	if c.has(groups) {
-		specs = append(specs, cluster.TenantSpec{Name: "second", Group: "g2"}, cluster.TenantSpec{Name: "third", Group: "g3"})
+		specs = append(specs,
+			cluster.TenantSpec{Name: "second", Group: cluster.SecondGroup}, cluster.TenantSpec{Name: "third", Group: cluster.ThirdGroup})
 	}
 	c.checked = len(specs)
 	if c.ballastBytes > 0 {
-		specs = append(specs, cluster.TenantSpec{Name: cluster.BallastTenant, Group: "g1"})
+		specs = append(specs, cluster.TenantSpec{Name: cluster.BallastTenant, Group: cluster.FirstGroup})
 	}
-	if c.has(withBackup) {
-		specs = append(specs, cluster.TenantSpec{Name: workload.SweeperTenant, Group: "g1"})
+	if c.has(withBackup) || c.has(moves) {
+		specs = append(specs, cluster.TenantSpec{Name: workload.SweeperTenant, Group: cluster.FirstGroup})
 	}
 	if c.has(rogueTenant) {
 		specs = append(specs, rogue.Spec(random))
@@ -162,9 +179,13 @@ func allowed(possible, wanted []string) []string {
 }
 
 // meet reports whether the conditions go together and allow all faults and abuses that the options name.
-// A learner lets nobody log in, so users and resizing don't go together.
+// A learner lets nobody log in, so users and resizing don't go together. Resizing expects each
+// tenant in its first group, so it excludes moves too.
 func (c conditions) meet(s settings) bool {
-	return !(c.has(users) && c.has(resizing)) && len(c.faults) >= len(s.faults) && len(c.abuses) >= len(s.abuses)
+	if c.has(resizing) && (c.has(users) || c.has(moves)) || c.has(relays) && (c.has(groups) || c.setup.Size < 3) {
+		return false
+	}
+	return len(c.faults) >= len(s.faults) && len(c.abuses) >= len(s.abuses)
 }
 
 func (c conditions) has(name string) bool { return slices.Contains(c.names, name) }

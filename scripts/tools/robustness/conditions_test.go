@@ -67,7 +67,15 @@ func TestOptionsDecideTheConditions(t *testing.T) {
 
 func TestANamedFaultGetsClustersThatAllowIt(t *testing.T) {
 	for _, c := range clustersOf(t, parsed(t, "--faults exchange")) {
-		if c.has(resizing) || c.has(groups) || !slices.Equal(c.faults, []string{"exchange"}) {
+		if c.has(resizing) || c.has(groups) || c.has(moves) || !slices.Equal(c.faults, []string{"exchange"}) {
+			t.Fatalf("a cluster has %v and the faults %v", c, c.faults)
+		}
+	}
+}
+
+func TestRelaysGetThreeFixedNodesWithMovesAndKeepTheirDisks(t *testing.T) {
+	for _, c := range clustersOf(t, parsed(t, "--with relays")) {
+		if !c.has(moves) || c.has(resizing) || c.has(groups) || c.setup.Size != 3 || slices.Contains(c.faults, "lost-disk") {
 			t.Fatalf("a cluster has %v and the faults %v", c, c.faults)
 		}
 	}
@@ -82,6 +90,10 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 		"--with tls --without tls":                "--without names the condition tls",
 		"--with users,resizing":                   "no cluster fits",
 		"--nodes 1 --faults lost-disk":            "no cluster fits",
+		"--with moves,resizing":                   "no cluster fits",
+		"--with relays,groups":                    "no cluster fits",
+		"--with relays --nodes 2":                 "no cluster fits",
+		"--with relays --without moves":           "--without names the condition moves",
 		"--nodes 4":                               "--nodes is 4",
 		"--kill-at noon":                          `unknown step "noon"`,
 		"--kill-side left":                        `unknown side "left"`,

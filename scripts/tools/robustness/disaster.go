@@ -203,7 +203,10 @@ func (d *disaster) restoreNodes(ctx context.Context) (err error) {
 		}
 		served = append(served, l.tenant)
 	}
-	return d.cluster.Recover(ctx, served)
+	if err := d.cluster.Recover(ctx, served); err != nil {
+		return err
+	}
+	return d.cluster.Divide(ctx)
 }
 
 // examineRestored compares what the restored nodes serve with the logs, and takes the lost revisions out of the ledgers.

@@ -29,7 +29,7 @@ type life struct {
 	// ballast is nil if the cluster has none.
 	ballast *cluster.Ballast
 	ledgers []*ledger
-	// sweeper is the ledger of workload.SweeperTenant, or nil if the cluster has no backup.
+	// sweeper is the ledger of workload.SweeperTenant, or nil if the cluster has neither a backup nor moves.
 	sweeper *ledger
 }
 
@@ -96,8 +96,8 @@ func begin(s settings, seed uint64) (l *life, err error) {
 	for _, tenant := range l.cluster.Tenants[:l.conditions.checked] {
 		l.ledgers = append(l.ledgers, newLedger(tenant))
 	}
-	if l.conditions.has(withBackup) {
-		l.sweeper = newLedger(l.cluster.Tenant(workload.SweeperTenant))
+	if tenant := l.cluster.Tenant(workload.SweeperTenant); tenant != nil {
+		l.sweeper = newLedger(tenant)
 	}
 	return l, nil
 }
@@ -106,6 +106,9 @@ func begin(s settings, seed uint64) (l *life, err error) {
 func (l *life) start(ctx context.Context) error {
 	c := l.cluster
 	err := c.Recover(ctx, c.Tenants)
+	if err == nil {
+		err = c.Divide(ctx)
+	}
 	if err == nil && l.conditions.has(users) {
 		err = c.Tenants[0].Secure(ctx)
 	}

@@ -14,7 +14,9 @@ import (
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
 	"io.lattice/tools/robustness/history"
+	"io.lattice/tools/robustness/move"
 	"io.lattice/tools/robustness/resize"
+	"io.lattice/tools/robustness/workload"
 )
 
 // Of a round's violations as many are printed, with lines of that length; all are in its file.
@@ -30,6 +32,8 @@ type result struct {
 	plan  []fault.Planned
 	// resize is nil if the members stay the same.
 	resize *resize.Plan
+	// moves is nil if the tenants stay in their groups.
+	moves  *move.Count
 	abuses []string
 	took   time.Duration
 	// recovery is how long it took from the end of all faults until every node served.
@@ -50,6 +54,12 @@ func (r *result) failed(err error) {
 		r.broke("nothing stale is called linearizable", err)
 	case is[*resize.LostError](err):
 		r.broke("a promotion keeps the member's data", err)
+	case is[*workload.RevisionError](err):
+		r.broke("nothing is lost", err)
+	case is[*move.FailedError](err):
+		r.broke("only a fault makes a move fail", err)
+	case is[*move.StuckError](err):
+		r.broke("moves go on when the faults end", err)
 	case is[*stalledError](err):
 		r.broke("writes go on when the faults end", err)
 	default:
@@ -99,6 +109,9 @@ func (r *result) String() string {
 	answered, open := r.fates()
 	text := fmt.Sprintf("seed %d, %d nodes, %.0f s (%.1f until all served again): %d calls answered, %d open; %s",
 		r.seed, r.nodes, r.took.Seconds(), r.recovery.Seconds(), answered, open, strings.Join(r.faults(), "; "))
+	if r.moves != nil {
+		text += "\n  moves: " + r.moves.String()
+	}
 	if r.restore != nil {
 		text += "\n  disaster: " + r.restore.String()
 	}

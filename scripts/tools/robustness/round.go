@@ -12,6 +12,7 @@ import (
 	"io.lattice/tools/robustness/check"
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
+	"io.lattice/tools/robustness/move"
 	"io.lattice/tools/robustness/resize"
 	"io.lattice/tools/robustness/rogue"
 	"io.lattice/tools/robustness/workload"
@@ -26,6 +27,10 @@ const (
 	// abuseMin is the shortest time for which the rogue tenant misbehaves in a round.
 	abuseMin  = 8 * time.Second
 	writePoll = 50 * time.Millisecond
+	// Without a backup, one of so many rounds with moves has a sweep.
+	roundsPerSweep = 3
+	// shortMove is about how long the move of a small tenant takes. The first fault is to hit the first move.
+	shortMove = 500 * time.Millisecond
 )
 
 // round is one round of a cluster's life: clients work while faults come and go, and then all that
@@ -75,6 +80,9 @@ func (r *round) draw(s settings) (err error) {
 	r.staying = r.cluster.Nodes
 	if !r.conditions.has(resizing) {
 		r.plan = fault.Plan(r.random(0), r.nodes, r.conditions.faults)
+		if r.conditions.has(moves) {
+			fault.Hasten(r.random(9), r.plan, shortMove)
+		}
 		return nil
 	}
 	change := resize.Draw(r.random(2), r.nodes, s.resize)
@@ -125,12 +133,14 @@ func (r *round) load(ctx context.Context) error {
 		r.accounts = append(r.accounts, a)
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	sweep := r.startSweep(ctx)
+	moved := make(chan struct{})
+	sweep := r.startSweep(ctx, moved)
 	defer func() {
 		cancel()
 		<-sweep.ended
 	}()
 	healed, err := r.disturb(ctx)
+	close(moved)
 	if err == nil && circumstances.Leaving != nil {
 		err = r.cluster.Forget(circumstances.Leaving)
 	}
@@ -161,8 +171,8 @@ func (r *round) load(ctx context.Context) error {
 	return nil
 }
 
-// disturb plays the faults and the membership change, and waits until the cluster takes writes again.
-// Stalls and abuses go on until then. It returns the time when the faults and the change had ended.
+// disturb plays the faults and the membership change or the moves, and waits until the cluster takes writes
+// again. Stalls and abuses go on until then. It returns the end of the faults and of the membership change.
 func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 	began := time.Now()
 	ctx, cancel := context.WithCancel(ctx)
@@ -178,13 +188,21 @@ func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 			}
 		}()
 	}
-	change := r.startChange(ctx)
+	cues := move.NewCues()
+	change := r.startChange(ctx, cues)
 	defer func() {
 		cancel()
 		<-change.ended
 	}()
+	if r.conditions.has(moves) {
+		select {
+		case <-cues.Begun:
+		case <-change.ended:
+		}
+	}
 	err = fault.Run(ctx, r.cluster, r.plan)
 	healed = time.Now()
+	close(cues.Healed)
 	for _, a := range r.accounts {
 		a.clients.Ease(true)
 	}
@@ -198,7 +216,10 @@ func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 	if err := r.awaitWrites(ctx, change, earliest); err != nil {
 		return healed, err
 	}
-	return later(healed, change.endedAt), nil
+	if r.change != nil {
+		healed = later(healed, change.endedAt)
+	}
+	return healed, nil
 }
 
 // task is a goroutine. Its other fields may be read once ended is closed.
@@ -218,14 +239,21 @@ func startTask(work func() error) *task {
 	return t
 }
 
-func (r *round) startChange(ctx context.Context) *task {
+// startChange starts the round's membership change or its moves, which exclude each other.
+func (r *round) startChange(ctx context.Context, cues move.Cues) *task {
 	return startTask(func() error {
-		if r.change == nil {
-			return nil
-		}
 		limit := cluster.Patience + r.conditions.transferTime()
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
+		if r.conditions.has(moves) {
+			tenants := append(slices.Clone(r.cluster.Tenants[:len(r.ledgers)]), r.sweeper.tenant)
+			count, err := move.Run(ctx, r.random(8), tenants, cues)
+			r.moves = &count
+			return err
+		}
+		if r.change == nil {
+			return nil
+		}
 		err := r.change.Run(ctx)
 		if err != nil && ctx.Err() != nil {
 			return fmt.Errorf("the membership change hasn't ended within %v: %w", limit, err)
@@ -234,12 +262,24 @@ func (r *round) startChange(ctx context.Context) *task {
 	})
 }
 
-func (r *round) startSweep(ctx context.Context) *task {
+// startSweep starts the work of workload.SweeperTenant, which lasts at least until moved is closed if there are moves.
+func (r *round) startSweep(ctx context.Context, moved <-chan struct{}) *task {
 	return startTask(func() error {
 		if r.sweeper == nil {
 			return nil
 		}
-		return workload.Sweep(ctx, r.sweeper.recorder, r.sweeper.tenant, r.staying, r.sweeper.log, r.random(5))
+		sweeper, err := workload.NewSweeper(r.sweeper.recorder, r.sweeper.tenant, r.staying, r.sweeper.log)
+		if err != nil {
+			return err
+		}
+		defer sweeper.Close()
+		if random := r.random(5); r.conditions.has(withBackup) || random.IntN(roundsPerSweep) == 0 {
+			err = sweeper.Sweep(ctx, random)
+		}
+		if err == nil && r.conditions.has(moves) {
+			err = sweeper.Churn(ctx, moved)
+		}
+		return err
 	})
 }
 
@@ -310,6 +350,11 @@ func (r *round) recover(ctx context.Context, healed time.Time, sweep *task) erro
 	}
 	if <-sweep.ended; sweep.err != nil {
 		return sweep.err
+	}
+	if r.sweeper != nil {
+		if _, err := r.sweeper.tenant.AwaitReady(ctx); err != nil {
+			return err
+		}
 	}
 	for _, a := range r.accounts {
 		a.clients.Ease(false)

@@ -154,6 +154,9 @@ func (s *settings) setAbuses(list string) error {
 func (s *settings) setConditions(with, without string) error {
 	names := conditionNames(s.server)
 	s.with = append(s.with, words(with)...)
+	if slices.Contains(s.with, relays) {
+		s.with = append(s.with, moves)
+	}
 	if without == "all" {
 		s.without = names
 		return known("condition", names, s.with...)

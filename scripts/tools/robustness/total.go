@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"io.lattice/tools/robustness/move"
 )
 
 // tally counts how often each name occurred.
@@ -45,6 +47,7 @@ type total struct {
 	// disasters counts the rounds with a restore, and restores is their sum.
 	disasters int
 	restores  restore
+	moves     move.Count
 
 	sizes, conditions, faults, changes, kills, abuses tally
 }
@@ -78,6 +81,9 @@ func (t *total) add(r *result, c conditions) {
 		t.kills.add(r.resize.Kills()...)
 	}
 	t.abuses.add(r.abuses...)
+	if r.moves != nil {
+		t.moves.Add(*r.moves)
+	}
 	if r.restore != nil {
 		t.disasters++
 		t.restores.add(*r.restore)
@@ -91,6 +97,9 @@ func (t *total) String() string {
 	}
 	if len(t.abuses) > 0 {
 		text += fmt.Sprintf("abuses: %v\n", t.abuses)
+	}
+	if t.conditions[moves] > 0 {
+		text += fmt.Sprintf("moves: %v\n", t.moves)
 	}
 	if t.disasters > 0 {
 		text += fmt.Sprintf("disasters %d: %v\n", t.disasters, t.restores)

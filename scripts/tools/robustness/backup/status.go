@@ -7,9 +7,9 @@ import (
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"io.lattice/tools/robustness/history"
+	"io.lattice/tools/robustness/message"
 )
 
 // The numbers of the fields in admin.proto and store.proto.
@@ -35,10 +35,9 @@ const stateOK = 5
 func Marks(ctx context.Context, clients []*clientv3.Client) (map[string]history.Mark, error) {
 	marks := map[string]history.Mark{}
 	for _, client := range clients {
-		var response emptypb.Empty
-		err := client.ActiveConnection().Invoke(ctx, "/lattice.admin.v1.Admin/BackupStatus", &emptypb.Empty{}, &response)
+		status, err := message.CallAdmin(ctx, client, "BackupStatus")
 		if err == nil {
-			err = addMarks(marks, response.ProtoReflect().GetUnknown())
+			err = addMarks(marks, status)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s doesn't report its backups: %w", client.Endpoints()[0], err)
@@ -47,25 +46,21 @@ func Marks(ctx context.Context, clients []*clientv3.Client) (map[string]history.
 	return marks, nil
 }
 
-func addMarks(marks map[string]history.Mark, response []byte) error {
-	status, err := decode(response)
-	if err != nil {
-		return err
-	}
-	for _, encoded := range status.strings[statusTenants] {
-		tenant, err := decode(encoded)
+func addMarks(marks map[string]history.Mark, status message.Message) error {
+	for _, encoded := range status.Repeated(statusTenants) {
+		tenant, err := message.Decode(encoded)
 		if err != nil {
 			return err
 		}
-		mark, err := decode(tenant.bytes(tenantMark))
+		mark, err := message.Decode(tenant.Bytes(tenantMark))
 		if err != nil {
 			return err
 		}
-		if name := tenant.text(tenantName); mark.number(markVersion) >= marks[name].Version {
+		if name := tenant.Text(tenantName); mark.Number(markVersion) >= marks[name].Version {
 			marks[name] = history.Mark{
-				Version: mark.number(markVersion), Timeline: mark.text(markTimeline), Revision: mark.number(markRevision),
-				Gaps: mark.number(markGaps), OK: tenant.number(tenantState) == stateOK,
-				Failure: mark.text(markSegmentFailure) + mark.text(markBaseFailure),
+				Version: mark.Number(markVersion), Timeline: mark.Text(markTimeline), Revision: mark.Number(markRevision),
+				Gaps: mark.Number(markGaps), OK: tenant.Number(tenantState) == stateOK,
+				Failure: mark.Text(markSegmentFailure) + mark.Text(markBaseFailure),
 			}
 		}
 	}

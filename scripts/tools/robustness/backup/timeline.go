@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"io.lattice/tools/robustness/history"
+	"io.lattice/tools/robustness/message"
 )
 
 // The numbers of the fields in history.proto.
@@ -98,14 +99,14 @@ func addSegment(timeline *history.Timeline, name string, content []byte) error {
 			return protowire.ParseError(size)
 		}
 		records = records[size:]
-		record, err := decode(encoded)
+		record, err := message.Decode(encoded)
 		if err != nil {
 			return err
 		}
-		if header || !record.has(recordChange) {
+		if header || !record.Has(recordChange) {
 			continue
 		}
-		change, err := decode(record.bytes(recordChange))
+		change, err := message.Decode(record.Bytes(recordChange))
 		if err != nil {
 			return err
 		}
@@ -115,12 +116,12 @@ func addSegment(timeline *history.Timeline, name string, content []byte) error {
 	return nil
 }
 
-func eventOf(change message) history.Event {
+func eventOf(change message.Message) history.Event {
 	return history.Event{
-		Deletion: change.number(changeDeleted) != 0,
+		Deletion: change.Number(changeDeleted) != 0,
 		KV: history.FromEtcd(&mvccpb.KeyValue{
-			Key: change.bytes(changeKey), Value: change.bytes(changeValue), CreateRevision: change.number(changeCreate),
-			ModRevision: change.number(changeRevision), Version: change.number(changeVersion), Lease: change.number(changeLease),
+			Key: change.Bytes(changeKey), Value: change.Bytes(changeValue), CreateRevision: change.Number(changeCreate),
+			ModRevision: change.Number(changeRevision), Version: change.Number(changeVersion), Lease: change.Number(changeLease),
 		}),
 	}
 }

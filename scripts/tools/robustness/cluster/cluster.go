@@ -66,6 +66,10 @@ type Setup struct {
 	LongLog bool
 	// Backup makes the nodes write a continuous backup to BackupDir.
 	Backup bool
+	// Moves says that tenants move between groups. The members are fixed then.
+	Moves bool
+	// Relays puts the second group on a bare majority of the nodes. It needs Moves, and no control plane.
+	Relays bool
 }
 
 // Cluster is a number of nodes. Goroutines that start or stop nodes at the same time, or change their
@@ -175,6 +179,7 @@ func (c *Cluster) Pause(node *Node) { node.process.signal(syscall.SIGSTOP) }
 func (c *Cluster) Resume(node *Node) { node.process.signal(syscall.SIGCONT) }
 
 // Leader is the node that calls itself leader in the highest term of those that answer, a majority at least; nil if none does.
+// The answers are about the default tenant's group.
 func (c *Cluster) Leader(ctx context.Context) *Node {
 	ctx, cancel := context.WithTimeout(ctx, probeLimit)
 	defer cancel()
@@ -199,7 +204,8 @@ func (c *Cluster) Leader(ctx context.Context) *Node {
 			continue
 		}
 		answered++
-		if a.status.Leader == a.status.Header.MemberId && a.status.RaftTerm > term {
+		relayed := a.node.MayRelay() && c.Tenants[0].inSecondGroup.Load()
+		if !relayed && a.status.Leader == a.status.Header.MemberId && a.status.RaftTerm > term {
 			leader, term = a.node, a.status.RaftTerm
 		}
 		if leader != nil && answered > len(c.Nodes)/2 {

@@ -63,7 +63,12 @@ func (c *Cluster) Restore(ctx context.Context) (map[string]int64, error) {
 	defer cancel()
 	// A copy costs much less than another restore.
 	restored := lattice.dataDir(c.Nodes[0])
-	output, err := lattice.tool(ctx, c, "backup", "restore", "--from", c.BackupDir(), "--data-dir", restored).CombinedOutput()
+	arguments := []string{"backup", "restore", "--from", c.BackupDir(), "--data-dir", restored}
+	if c.Relays {
+		// All nodes start from one copy, and not all of them are in the second group. Divide creates it again.
+		arguments = append(arguments, "--single-group")
+	}
+	output, err := lattice.tool(ctx, c, arguments...).CombinedOutput()
 	if err := errors.Join(err, os.WriteFile(filepath.Join(c.dir, "restore.log"), output, 0o644)); err != nil {
 		return nil, fmt.Errorf("lattice backup restore failed: %w\n%s", err, output)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -27,12 +28,14 @@ type controlPlane struct {
 	// listeners tells for each member whether it is a listener.
 	listeners map[*Node]bool
 	inactive  map[string]bool
+	// published has the text of each document as it was last written.
+	published map[string]string
 }
 
 func startControlPlane(c *Cluster) (*controlPlane, error) {
 	p := &controlPlane{
 		cluster: c, endpoint: fmt.Sprintf("http://%s:%d", c.Wire.ClientAddress(), clientPort),
-		listeners: map[*Node]bool{}, inactive: map[string]bool{},
+		listeners: map[*Node]bool{}, inactive: map[string]bool{}, published: map[string]string{},
 	}
 	var err error
 	if p.client, err = clientv3.New(clientConfig(p.endpoint)); err != nil {
@@ -58,20 +61,30 @@ func startControlPlane(c *Cluster) (*controlPlane, error) {
 	return p, nil
 }
 
-// publish edits the manifest and writes all of its documents in one transaction.
+// publish edits the manifest and writes the changed documents in one transaction. It leaves the others
+// alone, because the nodes record moves in them.
 func (p *controlPlane) publish(ctx context.Context, edit func()) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	edit()
 	var puts []clientv3.Op
+	changed := map[string]string{}
 	for key, document := range p.documents() {
 		text, err := json.Marshal(document)
 		if err != nil {
 			return err
 		}
-		puts = append(puts, clientv3.OpPut(manifestPrefix+key, string(text)))
+		if p.published[key] != string(text) {
+			// If the transaction fails, nobody knows which text the document has.
+			delete(p.published, key)
+			changed[key] = string(text)
+			puts = append(puts, clientv3.OpPut(manifestPrefix+key, string(text)))
+		}
 	}
 	_, err := p.client.Txn(ctx).Then(puts...).Commit()
+	if err == nil {
+		maps.Copy(p.published, changed)
+	}
 	return err
 }
 

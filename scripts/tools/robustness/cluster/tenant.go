@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -15,7 +16,7 @@ const DefaultTenant = "default"
 // TenantSpec describes a tenant to the servers.
 type TenantSpec struct {
 	Name string
-	// Group is the Raft group that stores the tenant.
+	// Group is the Raft group that stores the tenant at first.
 	Group string
 	// QuotaBytes limits what the tenant may store; 0 leaves the server's default.
 	QuotaBytes int
@@ -29,6 +30,9 @@ type Tenant struct {
 	Cluster *Cluster
 	// Secured is true if clients have to log in.
 	Secured bool
+
+	// inSecondGroup is what Locate has last found.
+	inSecondGroup atomic.Bool
 
 	mu     sync.Mutex
 	probes map[*Node]*clientv3.Client

@@ -6,9 +6,9 @@ import (
 )
 
 // Change kills nodes, and starts them with the next version. If the first one has that, it alone goes back to the version before, unless
-// all nodes have the next one: the cluster is upgraded then, for good.
+// all members of a group have the next one: that group is upgraded then, for good.
 func (c *Cluster) Change(nodes []*Node) error {
-	upgraded := !slices.ContainsFunc(c.Nodes, func(node *Node) bool { return !node.newer })
+	upgraded := !slices.ContainsFunc(c.inAllGroups(), func(node *Node) bool { return !node.newer })
 	back := nodes[0].newer && !upgraded
 	if back {
 		nodes = nodes[:1]

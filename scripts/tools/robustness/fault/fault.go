@@ -60,9 +60,15 @@ func preloads(setup cluster.Setup) bool { return len(setup.Server.Preloads()) > 
 // dispensable reports whether the members are fixed, and a majority is left without one of them.
 func dispensable(setup cluster.Setup) bool { return setup.Spares == 0 && setup.Size >= 3 }
 
-func canLoseDisk(setup cluster.Setup) bool { return dispensable(setup) && setup.Server.Rejoins() }
+// canLoseDisk also considers the second group, which has only two of three nodes if there are relays.
+func canLoseDisk(setup cluster.Setup) bool {
+	return dispensable(setup) && setup.Server.Rejoins() && (!setup.Relays || setup.Size >= 5)
+}
 
-func canExchange(setup cluster.Setup) bool { return dispensable(setup) && setup.ControlPlane == "" }
+// canExchange needs a single group, because the member API changes no other.
+func canExchange(setup cluster.Setup) bool {
+	return dispensable(setup) && setup.ControlPlane == "" && !setup.Moves
+}
 
 func canUpgrade(setup cluster.Setup) bool { return setup.Spares == 0 && setup.Server.Upgrades() }
 
@@ -119,6 +125,18 @@ func Plan(random *rand.Rand, size int, names []string) []Planned {
 		changed = changed || chosen.alone
 	}
 	return plan
+}
+
+// Hasten shifts a plan so that its first fault begins within some time.
+func Hasten(random *rand.Rand, plan []Planned, within time.Duration) {
+	first := beginMax
+	for _, planned := range plan {
+		first = min(first, planned.After)
+	}
+	shift := max(0, first-span(random, within))
+	for i := range plan {
+		plan[i].After -= shift
+	}
 }
 
 func choose(random *rand.Rand, names []string) faultKind {

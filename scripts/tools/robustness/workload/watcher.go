@@ -46,7 +46,13 @@ func (w *watcher) work() error {
 	for w.last.Load() != abandoned {
 		w.begin()
 		watching, stop := context.WithCancel(w.stream())
+		// The client waits for the watch's creation without any limit of its own.
+		impatience := time.AfterFunc(cluster.Patience, stop)
 		answers := w.client.Watch(watching, w.watch.Request.Key, options(w.watch.Request)...)
+		if !impatience.Stop() {
+			stop()
+			return fmt.Errorf("after %v, %s isn't created", cluster.Patience, w.watch)
+		}
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)

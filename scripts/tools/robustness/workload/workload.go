@@ -179,9 +179,11 @@ func (w *Workload) newCaller(client *clientv3.Client, node string) caller {
 }
 
 func (w *Workload) newRequests(c caller) *requests {
+	// A relay may reach another member at each call, so its serializable reads can go back.
+	direct := slices.ContainsFunc(w.tenant.Cluster.Nodes, func(node *cluster.Node) bool { return node.Name == c.node && !node.MayRelay() })
 	return &requests{
 		random: w.newRandom(), name: fmt.Sprintf("%d.%d", w.seed, c.number),
-		oldest: w.from, newest: w.from, known: map[string]history.KV{}, serializable: c.node != "",
+		oldest: w.from, newest: w.from, known: map[string]history.KV{}, serializable: direct,
 	}
 }
 

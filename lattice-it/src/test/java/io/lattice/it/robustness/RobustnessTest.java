@@ -35,12 +35,21 @@ class RobustnessTest {
 
     @Test
     void clientsSeeEveryPromiseKeptWhateverBefallsTheCluster() throws IOException {
-        play(ROUNDS, "--without=" + HEAVY + ",backup");
+        play(ROUNDS, "--without=" + HEAVY + ",backup,moves");
     }
 
     @Test
     void theBackupRestoresAClusterThatHasLostEveryDisk() throws IOException {
-        play(1, "--with=backup,groups", "--without=" + HEAVY + ",resizing,tenants", "--nodes=3");
+        play(
+                1,
+                "--with=backup,groups",
+                "--without=" + HEAVY + ",resizing,tenants,moves",
+                "--nodes=3");
+    }
+
+    @Test
+    void tenantsMoveBetweenGroupsDuringTheFaults() throws IOException {
+        play(1, "--with=moves,relays", "--without=all");
     }
 
     private static void play(int rounds, String... options) throws IOException {
