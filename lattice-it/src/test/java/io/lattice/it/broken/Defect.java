@@ -83,7 +83,34 @@ enum Defect {
             new Detour(
                     "io.lattice.statemachine.mvcc.SweepStep",
                     "Keyspace.releasedRevision",
-                    "ignoreHold"));
+                    "ignoreHold")),
+
+    /// A group applies the commands of a tenant that is frozen or has moved away.
+    UNFENCED_WRITES(
+            new Detour(
+                    "io.lattice.statemachine.apply.CommandApplier",
+                    "ResidenceOperations.fence",
+                    "refuseNothing")),
+
+    /// A group serves the reads and streams of a tenant that has moved away or has not arrived.
+    UNFENCED_READS(
+            new Detour("io.lattice.gateway.routing.TenantFence", "Route.leadsTo", "leadAnywhere"),
+            new Detour(
+                    "io.lattice.gateway.routing.TenantFence$FencedCall",
+                    "Route.leadsTo",
+                    "leadAnywhere"),
+            new Detour(
+                    "io.lattice.statemachine.query.QueryExecutor",
+                    "Keyspace.isResident",
+                    "assumeResident")),
+
+    /// The compactor drops history that a move has not copied yet. The mover does not compare its
+    /// first pass either, because a difference there would cancel the move before it does harm.
+    UNHELD_MOVE(
+            new Detour(
+                    "io.lattice.statemachine.keyspace.Keyspace", "Move.getRunning", "ignoreMove"),
+            new Detour(
+                    "io.lattice.statemachine.move.MoveTurn", "MoveTurn.compare", "compareNothing"));
 
     private final List<Detour> detours;
 

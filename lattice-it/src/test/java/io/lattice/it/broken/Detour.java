@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 ///
 /// @param caller full name of the class whose calls go elsewhere
 /// @param called simple name of the method's class, and the method: `FileChannel.force`
-/// @param instead the method of [Replacements] that is called; it gets the object first, and then the arguments
+/// @param instead the method of [Replacements] that is called; it gets the object, if any, and then the arguments
 record Detour(String caller, String called, String instead) {
     private static final ClassDesc REPLACEMENTS = ClassDesc.of(Replacements.class.getName());
     private static final MethodTypeDesc CHOSEN_TYPE =

@@ -1,9 +1,11 @@
 package io.lattice.it.broken;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.peer.LeaveReply;
+import io.lattice.proto.store.Move;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.ratis.RaftView;
@@ -14,6 +16,7 @@ import io.lattice.statemachine.mvcc.WriteTxn;
 import io.lattice.statemachine.raft.ApplyListener;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.txn.Outcome;
+import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.channels.FileChannel;
@@ -26,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// What nodes with a defect do instead of the product's calls. Arguments of types that can't be seen here are objects.
 public final class Replacements {
@@ -159,4 +163,22 @@ public final class Replacements {
     public static long ignoreHold(Keyspace keyspace) {
         return keyspace.compactRevision();
     }
+
+    public static @Nullable Refusal refuseNothing(Keyspace keyspace, Command command) {
+        return null;
+    }
+
+    public static boolean leadAnywhere(Object route, Keyspace keyspace) {
+        return true;
+    }
+
+    public static boolean assumeResident(Keyspace keyspace) {
+        return true;
+    }
+
+    public static boolean ignoreMove(Move move) {
+        return false;
+    }
+
+    public static void compareNothing(Object turn, long revision) {}
 }
