@@ -39,7 +39,8 @@ public final class AuditedFields {
                     "bump",
                     "group",
                     "to",
-                    "id",
+                    "lattice.admin.v1.AddNodeRequest.id",
+                    "lattice.admin.v1.RemoveNodeRequest.id",
                     "nodes",
                     "raft_address",
                     "active",
@@ -83,7 +84,8 @@ public final class AuditedFields {
                         // A name alone counts too, or many of them would make the line unbounded.
                         fields++;
                     }
-                } else if (SHOWN.contains(field.getKey().getName())) {
+                } else if (SHOWN.contains(field.getKey().getName())
+                        || SHOWN.contains(field.getKey().getFullName())) {
                     fields++;
                     append(field.getKey().getName() + "=" + shown(value));
                 }
