@@ -125,7 +125,7 @@ class ManifestChangesTest {
                         "a.json: groups.g1.replica: found a field that does not exist; allowed"
                                 + " replicas, durability",
                         "a.json: tenant: found a member that does not exist; allowed groups,"
-                                + " tenants",
+                                + " tenants, nodes",
                         "a.json: tenants: found 1; allowed an object",
                         "b.json: groups.g1: found the document twice; allowed each document once",
                         "b.json: groups.g1: found the member twice; allowed each member once")

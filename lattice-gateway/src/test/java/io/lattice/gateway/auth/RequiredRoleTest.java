@@ -40,7 +40,19 @@ class RequiredRoleTest {
                         "lattice.admin.v1.Admin/BackupStatus",
                         "lattice.admin.v1.Admin/RequestBackup",
                         "lattice.admin.v1.Admin/DescribeImport",
-                        "lattice.admin.v1.Admin/ImportHistory");
+                        "lattice.admin.v1.Admin/ImportHistory",
+                        "lattice.admin.v1.Admin/CreateTenant",
+                        "lattice.admin.v1.Admin/ListTenants",
+                        "lattice.admin.v1.Admin/GetTenant",
+                        "lattice.admin.v1.Admin/UpdateTenant",
+                        "lattice.admin.v1.Admin/EraseTenant",
+                        "lattice.admin.v1.Admin/MoveTenant",
+                        "lattice.admin.v1.Admin/CancelMove",
+                        "lattice.admin.v1.Admin/PlanBalance",
+                        "lattice.admin.v1.Admin/DescribeCluster",
+                        "lattice.admin.v1.Admin/AddNode",
+                        "lattice.admin.v1.Admin/RemoveNode",
+                        "lattice.admin.v1.Admin/CreateGroup");
     }
 
     @Test

@@ -1,11 +1,12 @@
 package io.lattice.it.tenant;
 
-import static io.lattice.it.tenant.GrownCluster.everything;
+import static io.lattice.it.GrownCluster.everything;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;

@@ -1,8 +1,8 @@
 package io.lattice.it.tenant;
 
-import static io.lattice.it.tenant.GrownCluster.bytes;
-import static io.lattice.it.tenant.GrownCluster.everything;
-import static io.lattice.it.tenant.GrownCluster.putOf;
+import static io.lattice.it.GrownCluster.bytes;
+import static io.lattice.it.GrownCluster.everything;
+import static io.lattice.it.GrownCluster.putOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.watch.WatchRecorder;
 import io.lattice.proto.admin.BackupStatusRequest;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdminGrpc;

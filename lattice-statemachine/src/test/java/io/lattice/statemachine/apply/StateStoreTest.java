@@ -16,6 +16,7 @@ import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.Family;
@@ -408,7 +409,8 @@ final class StateStoreTest {
                 .isInstanceOf(StorageException.class)
                 .hasMessage(
                         "the cluster was upgraded: it uses feature level 9, this version of Lattice"
-                                + " knows up to 2; start a newer version");
+                                + " knows up to %d; start a newer version",
+                        FeatureLevel.own());
     }
 
     @Test

@@ -1,10 +1,9 @@
-package io.lattice.it.tenant;
+package io.lattice.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
@@ -49,7 +48,7 @@ public record GrownCluster(TestCluster cluster) {
                 founders);
     }
 
-    static GrownCluster start(Clusters clusters, TestCluster.Plan plan, int founders) {
+    public static GrownCluster start(Clusters clusters, TestCluster.Plan plan, int founders) {
         GrownCluster grown = new GrownCluster(clusters.prepare(plan));
         TestCluster cluster = grown.cluster;
         IntStream.range(0, cluster.size()).forEach(cluster::startNode);
@@ -74,11 +73,11 @@ public record GrownCluster(TestCluster cluster) {
     }
 
     /// Runs `lattice` against the cluster.
-    Command.Result lattice(String... arguments) {
+    public Command.Result lattice(String... arguments) {
         return Command.run(LIMIT, commandLine(arguments), "");
     }
 
-    List<String> commandLine(String... arguments) {
+    public List<String> commandLine(String... arguments) {
         List<String> command = new ArrayList<>(Tools.lattice());
         command.addAll(List.of(arguments));
         command.add("--endpoints=" + cluster.endpoints());
@@ -96,17 +95,17 @@ public record GrownCluster(TestCluster cluster) {
         awaitGroups();
     }
 
-    ClusterStatus describe() {
+    public ClusterStatus describe() {
         return admin(0).describeCluster(DescribeClusterRequest.getDefaultInstance());
     }
 
-    void awaitGroups() {
+    public void awaitGroups() {
         await(
                 "all groups are ready",
                 () -> describe().getGroupsList().stream().allMatch(GroupStatus::getReady));
     }
 
-    void await(String what, Callable<Boolean> condition) {
+    public void await(String what, Callable<Boolean> condition) {
         Await.until(what, LIMIT, condition, cluster::logTails);
     }
 
@@ -115,11 +114,11 @@ public record GrownCluster(TestCluster cluster) {
                         CreateTenantRequest.newBuilder().setName(name).setGroup(group).build());
     }
 
-    TenantStatus show(String tenant) {
+    public TenantStatus show(String tenant) {
         return admin(0).getTenant(TenantName.newBuilder().setName(tenant).build());
     }
 
-    void startMove(String tenant, String group) {
+    public void startMove(String tenant, String group) {
         admin(0).moveTenant(MoveTenantRequest.newBuilder().setName(tenant).setTo(group).build());
     }
 
@@ -128,7 +127,7 @@ public record GrownCluster(TestCluster cluster) {
         awaitMove(tenant, group);
     }
 
-    void awaitMove(String tenant, String group) {
+    public void awaitMove(String tenant, String group) {
         await(
                 "the move of " + tenant + " has ended",
                 () -> show(tenant).getDocument().getMoveTo().isEmpty());
@@ -136,37 +135,37 @@ public record GrownCluster(TestCluster cluster) {
         assertThat(document.getGroup()).as(document.getMoveFailure()).isEqualTo(group);
     }
 
-    Channel channel(int node, String tenant) {
+    public Channel channel(int node, String tenant) {
         return TenantChannels.of(cluster, node, tenant);
     }
 
-    KVGrpc.KVBlockingStub kv(int node, String tenant) {
+    public KVGrpc.KVBlockingStub kv(int node, String tenant) {
         return KVGrpc.newBlockingStub(channel(node, tenant))
                 .withMaxInboundMessageSize(Integer.MAX_VALUE)
                 .withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 
     /// Puts a key, and returns the revision.
-    long put(int node, String tenant, String key, String value) {
+    public long put(int node, String tenant, String key, String value) {
         return kv(node, tenant).put(putOf(key, value).build()).getHeader().getRevision();
     }
 
-    static PutRequest.Builder putOf(String key, String value) {
+    public static PutRequest.Builder putOf(String key, String value) {
         return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value));
     }
 
     /// Returns a key's value, or an empty string.
-    String get(int node, String tenant, String key) {
+    public String get(int node, String tenant, String key) {
         RangeResponse found =
                 kv(node, tenant).range(RangeRequest.newBuilder().setKey(bytes(key)).build());
         return found.getKvsCount() == 0 ? "" : found.getKvs(0).getValue().toStringUtf8();
     }
 
-    static RangeRequest.Builder everything() {
+    public static RangeRequest.Builder everything() {
         return RangeRequest.newBuilder().setKey(bytes("\0")).setRangeEnd(bytes("\0"));
     }
 
-    static ByteString bytes(String text) {
+    public static ByteString bytes(String text) {
         return ByteString.copyFromUtf8(text);
     }
 }
