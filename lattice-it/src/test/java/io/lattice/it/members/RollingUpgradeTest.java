@@ -9,6 +9,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +29,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class RollingUpgradeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    private static final String UPGRADED = "is upgraded: all members have feature level 3";
+    private static final String UPGRADED =
+            "is upgraded: all members have feature level " + (FeatureLevel.own() + 1);
 
     private final Machines nodes =
             new Machines(new LatticeKind(), 3, CLUSTERS.directory("upgraded"), null);
@@ -65,7 +67,7 @@ class RollingUpgradeTest {
         assertThat(nodes.process(0).awaitExit(Machines.LIMIT)).isNotZero();
         assertThat(nodes.process(0).logText())
                 .contains("the cluster was upgraded")
-                .contains("this version of Lattice knows up to 2");
+                .contains("this version of Lattice knows up to " + FeatureLevel.own());
         Set<String> keys = keys(1);
         nodes.restart(0, newer);
         nodes.awaitReady(0);
