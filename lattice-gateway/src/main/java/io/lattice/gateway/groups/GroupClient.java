@@ -54,7 +54,11 @@ public final class GroupClient {
                     return local.call(method, request, deadline);
                 }
                 if (member != null) {
-                    return call(member.channel(), method, request, deadline);
+                    return call(
+                            member.channel(),
+                            method,
+                            request,
+                            CallOptions.DEFAULT.withDeadline(deadline));
                 }
             } catch (StatusRuntimeException e) {
                 if (!mayPass(e.getStatus())) {
@@ -90,11 +94,10 @@ public final class GroupClient {
     }
 
     private static <Q, A> A call(
-            Channel channel, MethodDescriptor<Q, A> method, Q request, Deadline deadline)
+            Channel channel, MethodDescriptor<Q, A> method, Q request, CallOptions options)
             throws InterruptedException {
         try {
-            return ClientCalls.blockingUnaryCall(
-                    channel, method, CallOptions.DEFAULT.withDeadline(deadline), request);
+            return ClientCalls.blockingUnaryCall(channel, method, options, request);
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException(e.getMessage());
@@ -140,6 +143,10 @@ public final class GroupClient {
             throws InterruptedException {
         GreetRequest request = GreetRequest.newBuilder().setRefresh(refresh).build();
         Deadline deadline = Blocking.deadline(timeout);
+        CallOptions timed = CallOptions.DEFAULT.withDeadline(deadline);
+        // A node that has just started must not miss a change because the last connection to it
+        // failed.
+        CallOptions options = refresh ? timed.withWaitForReady() : timed;
         Map<String, NodeState> states = new HashMap<>();
         Blocking.askAll(
                         nodes,
@@ -147,7 +154,7 @@ public final class GroupClient {
                             Channel channel = members.channelTo(node);
                             return channel == null
                                     ? local.call(GroupsGrpc.getGreetMethod(), request, deadline)
-                                    : call(channel, GroupsGrpc.getGreetMethod(), request, deadline);
+                                    : call(channel, GroupsGrpc.getGreetMethod(), request, options);
                         })
                 .forEach((node, state) -> {
                     if (state.getNodeId().equals(node.nodeId())) {
