@@ -31,6 +31,9 @@ class BrokenLinkTest {
     private final PeerAddress behindLink = addresses.removeLast();
     private final TestNodes nodes = new TestNodes(this::plan);
 
+    /// Set by a test that requires the same leader throughout, also on a busy machine.
+    private boolean keepsLeader;
+
     BrokenLinkTest() throws IOException {
         link.leadTo(behindLink.port());
         addresses.add(new PeerAddress("n3", "127.0.0.1", link.port()));
@@ -45,13 +48,16 @@ class BrokenLinkTest {
     private TestNode.Plan plan(String nodeId) {
         List<PeerAddress> listening = new ArrayList<>(addresses.subList(0, 2));
         listening.add(behindLink);
-        return new TestNode.Plan(
-                TestNode.settings(root.resolve(nodeId), nodeId, listening).raft(),
-                TestNode.settings(root.resolve(nodeId), nodeId, addresses).group());
+        TestNode.Plan plan =
+                new TestNode.Plan(
+                        TestNode.settings(root.resolve(nodeId), nodeId, listening).raft(),
+                        TestNode.settings(root.resolve(nodeId), nodeId, addresses).group());
+        return keepsLeader ? plan.withLongElectionTimeouts() : plan;
     }
 
     @Test
     void aFollowerWhoseHostDiedWithTheSnapshotIsSentWhatItNeedsWhenItIsBack() throws Exception {
+        keepsLeader = true;
         nodes.start(addresses);
         nodes.awaitLeader().put("before", "1");
         nodes.stop(nodes.get("n3"));
