@@ -7,6 +7,7 @@ import io.lattice.statemachine.count.KeyCounts;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.keyspace.Operations;
+import io.lattice.statemachine.lease.LeaseChanges;
 import io.lattice.statemachine.mvcc.Compactor;
 import io.lattice.statemachine.mvcc.HeaderCache;
 import io.lattice.statemachine.mvcc.ReadView;
@@ -271,6 +272,11 @@ public final class StateStore implements AutoCloseable {
     /// Returns the number of leases in a keyspace. Any thread may call this.
     public int leaseCount(int keyspace) {
         return applier.lessor().count(keyspace);
+    }
+
+    /// Starts to collect which leases of a keyspace change. Any thread may call this.
+    public LeaseChanges followLeases(int keyspace) {
+        return applier.lessor().follow(keyspace);
     }
 
     /// Returns the operations applied since the store was opened. Any thread may call this.

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// leases, so when many expire together, some wait for later ticks. A renewal of an expired lease
 /// also revokes it.
 ///
-/// Only the apply thread uses this class, except for the `count` methods.
+/// Only the apply thread uses this class, except for the `count` methods and [#follow].
 public final class Lessor {
     /// Once a log entry's batch is large, leases with at least this many keys are deleted by a
     /// sweep (in steps, before later entries), because one command may revoke thousands of leases.
@@ -57,6 +58,7 @@ public final class Lessor {
     private final LeaseKeys keys;
     private final SweepLimits limits;
     private final Map<Integer, Integer> countByKeyspace = new ConcurrentHashMap<>();
+    private final List<LeaseChanges> followers = new CopyOnWriteArrayList<>();
     private volatile int count;
 
     private Lessor(LeaseKeys keys, SweepLimits limits) {
@@ -124,6 +126,13 @@ public final class Lessor {
     /// Returns the number of leases in a keyspace (one tenant's data). Any thread may call this.
     public int count(int keyspace) {
         return countByKeyspace.getOrDefault(keyspace, 0);
+    }
+
+    /// Starts to collect which leases of a keyspace change. Any thread may call this.
+    public LeaseChanges follow(int keyspace) {
+        LeaseChanges changes = new LeaseChanges(keyspace, followers::remove);
+        followers.add(changes);
+        return changes;
     }
 
     /// Grants a lease. Returns false if a lease with that id already exists.
@@ -242,8 +251,15 @@ public final class Lessor {
         return batch.leaseClock().deadlineMs(TimeUnit.SECONDS.toMillis(ttlSeconds));
     }
 
-    private static void store(EntryBatch batch, Lease lease) {
+    private void store(EntryBatch batch, Lease lease) {
         batch.putLease(lease.id().keyspace(), lease.id().id(), lease.record().encode());
+        noteChange(batch, lease);
+    }
+
+    private void noteChange(EntryBatch batch, Lease lease) {
+        for (LeaseChanges follower : followers) {
+            follower.add(lease.id(), batch.indexBefore());
+        }
     }
 
     /// Revokes a lease and deletes its keys, in key order and in one revision. Returns false if the
@@ -267,6 +283,7 @@ public final class Lessor {
 
     private void drop(EntryBatch batch, Lease lease) {
         batch.dropLease(lease.id().keyspace(), lease.id().id());
+        noteChange(batch, lease);
         keys.writers().forget(lease.id());
         remove(lease);
     }

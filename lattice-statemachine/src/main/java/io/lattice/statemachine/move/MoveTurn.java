@@ -56,7 +56,10 @@ public final class MoveTurn {
     private final long epoch;
     private final int turn;
     private final LongSupplier nanos;
-    private final SentLeases leases = new SentLeases();
+
+    /// The turn ends if this store is replaced, because the next one does not know what was sent.
+    private final StateStore store;
+
     private final CopyParts parts;
     private @Nullable Long frozenNanos;
 
@@ -67,6 +70,7 @@ public final class MoveTurn {
         this.epoch = move.getEpoch();
         this.turn = move.getTurn();
         this.nanos = nanos;
+        this.store = groups.store();
         this.parts = new CopyParts(arrive(), this::copy);
     }
 
@@ -122,7 +126,7 @@ public final class MoveTurn {
     }
 
     private Residence copy(ResidenceStep.Copy part) throws IOException, InterruptedException {
-        Move move = groups.store().keyspaces().get(keyspace).residence().getMove();
+        Move move = store.keyspaces().get(keyspace).residence().getMove();
         if (!move.getRunning() || move.getEpoch() != epoch || move.getTurn() != turn) {
             throw new RefusalException(Refusal.STALE_STEP);
         }
@@ -137,11 +141,18 @@ public final class MoveTurn {
     }
 
     private void run() throws IOException, InterruptedException, MoveFailedException {
-        compare(pass(false));
+        compare(pass(null));
+        try (SentLeases leases = new SentLeases(store, keyspace)) {
+            catchUp(leases);
+            handOver(leases);
+        }
+    }
+
+    private void catchUp(SentLeases leases) throws IOException, InterruptedException {
         for (int passes = 0; passes < PASSES_MAX; passes++) {
             long bytes = parts.sentBytes();
             long began = nanos.getAsLong();
-            var _ = pass(true);
+            var _ = pass(leases);
             // The first of these passes sends all leases, so it says little about the next one.
             if (passes > 0
                     && (parts.sentBytes() - bytes < SMALL_PASS_BYTES
@@ -149,13 +160,16 @@ public final class MoveTurn {
                 break;
             }
         }
+    }
+
+    private void handOver(SentLeases leases) throws IOException, InterruptedException {
         var _ =
                 groups.atSource(
                         step().setFreeze(ResidenceStep.Freeze.getDefaultInstance()).build());
         frozenNanos = nanos.getAsLong();
-        try (ReadView view = groups.store().view()) {
+        try (ReadView view = store.view()) {
             var _ = addChanges(view, view.revision(keyspace), Long.MAX_VALUE);
-            leases.passChanged(view, keyspace, parts::addLease);
+            leases.passChanged(view, parts::addLease);
             parts.sendLast(view.keyspaces().get(keyspace));
         }
         var _ =
@@ -164,21 +178,23 @@ public final class MoveTurn {
     }
 
     /// Copies the history up to the keyspace's current revision, and returns that revision.
-    private long pass(boolean withLeases) throws IOException, InterruptedException {
-        long revision = groups.store().keyspaces().get(keyspace).revision();
+    ///
+    /// @param leases null to copy no leases
+    private long pass(@Nullable SentLeases leases) throws IOException, InterruptedException {
+        long revision = store.keyspaces().get(keyspace).revision();
         // With durability "async", a power cut could otherwise take back what the target has got.
         var _ =
                 groups.atSource(
                         step().setConfirm(ResidenceStep.Confirm.getDefaultInstance()).build());
         boolean whole = false;
         while (!whole) {
-            try (ReadView view = groups.store().view()) {
+            try (ReadView view = store.view()) {
                 whole = addChanges(view, revision, VIEW_BYTES);
                 if (whole) {
                     parts.add(HistoryExport.boundary(revision, Revision.NEVER_COMPACTED));
                 }
-                if (whole && withLeases) {
-                    leases.passChanged(view, keyspace, parts::addLease);
+                if (whole && leases != null) {
+                    leases.passChanged(view, parts::addLease);
                 }
             }
             parts.send();
@@ -212,7 +228,7 @@ public final class MoveTurn {
         DataPart rest = new DataPart.Keys(ByteString.EMPTY, ByteString.EMPTY);
         while (rest instanceof DataPart.Keys) {
             DataHash.Hashed own;
-            try (ReadView view = groups.store().view()) {
+            try (ReadView view = store.view()) {
                 own =
                         DataHash.beginning(
                                 view,

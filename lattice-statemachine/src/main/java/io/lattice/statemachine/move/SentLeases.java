@@ -1,72 +1,81 @@
 package io.lattice.statemachine.move;
 
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.lease.LeaseChanges;
 import io.lattice.statemachine.lease.LeaseRecord;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Remembers which leases of a keyspace a mover has sent, so that only the changed ones are sent
-/// again. The pause of a move then depends on how many leases are renewed, and hardly on how many
-/// exist. It keeps 24 bytes for each lease.
-final class SentLeases {
-    private static final int FIELDS = 3;
+/// Sends all leases of a keyspace once, and afterwards only the changed ones. The pause of a move
+/// then depends on how many leases are renewed, and not on how many exist.
+final class SentLeases implements AutoCloseable {
+    private final int keyspace;
+    private final LeaseChanges changes;
+    private boolean sentAll;
 
-    /// The id, TTL and deadline of each lease, in the store's order.
-    private long[] sent = new long[0];
-
-    private int length;
-
-    /// Receives a lease that the target does not have in this form.
+    /// Receives a lease that the target may not have in this form.
     @FunctionalInterface
     interface Sink {
         /// Receives a lease. A TTL of 0 means that it no longer exists.
         void accept(long id, long ttlSeconds, long leftMs) throws IOException, InterruptedException;
     }
 
-    /// Passes the differences between the leases in a view and those that were passed before.
-    void passChanged(ReadView view, int keyspace, Sink sink)
-            throws IOException, InterruptedException {
-        long[] now = new long[Math.max(FIELDS, length)];
-        int filled = 0;
-        int at = 0;
+    /// Starts to follow the leases. The store must apply a further command before the first view
+    /// is taken; see [LeaseChanges].
+    SentLeases(StateStore store, int keyspace) {
+        this.keyspace = keyspace;
+        this.changes = store.followLeases(keyspace);
+    }
+
+    /// Passes the leases in a view of that store that differ from those that were passed before.
+    void passChanged(ReadView view, Sink sink) throws IOException, InterruptedException {
+        List<Long> changed = changes.take(view.appliedIndex());
+        if (!sentAll) {
+            passAll(view, sink);
+            sentAll = true;
+            return;
+        }
+        for (long id : changed) {
+            byte[] stored = view.stored().get(Family.LEASES, KeyCodec.lease(keyspace, id));
+            if (stored == null) {
+                sink.accept(id, 0, 0);
+            } else {
+                pass(view, id, LeaseRecord.decode(stored), sink);
+            }
+        }
+    }
+
+    private void passAll(ReadView view, Sink sink) throws IOException, InterruptedException {
         byte[] lower = KeyCodec.keyspaceStart(keyspace);
         try (Cursor stored =
                 view.stored().passingCursor(Family.LEASES, lower, KeyCodec.keyspaceEnd(keyspace))) {
             for (; stored.valid(); stored.next()) {
-                long id = KeyCodec.leaseOf(stored.key());
-                LeaseRecord lease = LeaseRecord.decode(stored.value());
-                for (; at < length && Long.compareUnsigned(sent[at], id) < 0; at += FIELDS) {
-                    sink.accept(sent[at], 0, 0);
-                }
-                boolean known = at < length && sent[at] == id;
-                if (!known
-                        || sent[at + 1] != lease.ttlSeconds()
-                        || sent[at + 2] != lease.deadlineMs()) {
-                    sink.accept(id, lease.ttlSeconds(), leftMs(view, lease));
-                }
-                at += known ? FIELDS : 0;
-                now = filled == now.length ? Arrays.copyOf(now, 2 * filled) : now;
-                now[filled++] = id;
-                now[filled++] = lease.ttlSeconds();
-                now[filled++] = lease.deadlineMs();
+                pass(
+                        view,
+                        KeyCodec.leaseOf(stored.key()),
+                        LeaseRecord.decode(stored.value()),
+                        sink);
             }
         }
-        for (; at < length; at += FIELDS) {
-            sink.accept(sent[at], 0, 0);
-        }
-        sent = now;
-        length = filled;
     }
 
-    /// Returns the time that a lease has left. Its holder was never promised more than the TTL.
-    private static long leftMs(ReadView view, LeaseRecord lease) {
-        return Math.clamp(
-                lease.deadlineMs() - view.leaseClock().nowMs(),
-                0,
-                TimeUnit.SECONDS.toMillis(lease.ttlSeconds()));
+    /// Passes a lease with the time that it has left. Its holder was never promised more than the TTL.
+    private static void pass(ReadView view, long id, LeaseRecord lease, Sink sink)
+            throws IOException, InterruptedException {
+        long leftMs = lease.deadlineMs() - view.leaseClock().nowMs();
+        sink.accept(
+                id,
+                lease.ttlSeconds(),
+                Math.clamp(leftMs, 0, TimeUnit.SECONDS.toMillis(lease.ttlSeconds())));
+    }
+
+    @Override
+    public void close() {
+        changes.close();
     }
 }

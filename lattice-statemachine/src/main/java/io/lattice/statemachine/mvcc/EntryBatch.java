@@ -341,6 +341,11 @@ public final class EntryBatch {
         StoreMetadata.writeLevel(buffer, level);
     }
 
+    /// Returns the index of the last log entry that was fully applied before this batch.
+    public long indexBefore() {
+        return before.index();
+    }
+
     /// Returns the clock by which leases expire, after the commands applied so far.
     public LeaseClock leaseClock() {
         return leaseClock;

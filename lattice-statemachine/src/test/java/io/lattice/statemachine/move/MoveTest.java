@@ -12,11 +12,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lattice.proto.command.Command;
+import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
+import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.store.BackupMark;
@@ -141,6 +143,52 @@ class MoveTest {
             assertThat(all(sites, 1).getCount()).isOne();
             pass(sites.store(1), 4);
             assertThat(all(sites, 1).getCount()).isZero();
+        }
+    }
+
+    @Test
+    void onlyTheLeasesThatChangedLastAreCopiedDuringTheFreeze() throws IOException {
+        try (Sites sites = sites("changed")) {
+            for (long id = 1; id <= 10; id++) {
+                sites.client(0, granting(id, 100));
+            }
+            pass(sites.store(0), 60);
+            List<Long> copiedLast = new ArrayList<>();
+
+            String failure =
+                    sites.run(
+                            0,
+                            1,
+                            sites.nextEpoch(),
+                            (group, step) -> {
+                                if (step.hasFreeze()) {
+                                    sites.client(0, granting(11, 50));
+                                    sites.client(
+                                            0,
+                                            Command.newBuilder()
+                                                    .setLeaseRevoke(
+                                                            LeaseRevokeRequest.newBuilder()
+                                                                    .setID(2)));
+                                    sites.client(
+                                            0,
+                                            Command.newBuilder()
+                                                    .setLeaseRenew(
+                                                            LeaseRenew.newBuilder().addIds(3)));
+                                }
+                                if (step.getCopy().hasLast()) {
+                                    copiedLast.addAll(step.getCopy().getLeaseIdsList());
+                                }
+                                return sites.step(group, step);
+                            });
+
+            assertThat(failure).isEmpty();
+            assertThat(copiedLast).containsExactlyInAnyOrder(2L, 3L, 11L);
+            assertThat(sites.leases())
+                    .hasSize(10)
+                    .doesNotContainKey(2L)
+                    .containsEntry(3L, 100L)
+                    .containsEntry(11L, 50L);
+            assertThat(sites.leases().get(4L)).isBetween(40L, 42L);
         }
     }
 
