@@ -19,6 +19,7 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.txn.Refusal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -73,11 +74,20 @@ final class BlockingTenantClient {
         return call(keys::deleteRange, request);
     }
 
-    /// Grants a lease and returns its ID, which this node chooses. The TTL is kept within the
-    /// tenant's bounds.
+    /// Grants the call's [SessionLease], unless an earlier attempt has, and returns its ID. The TTL
+    /// is kept within the tenant's bounds.
     long grant(long ttlSeconds) throws InterruptedException {
-        LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
-        return call(leases::leaseGrant, request).getID();
+        long id = SessionLease.current();
+        LeaseGrantRequest request =
+                LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
+        try {
+            return call(leases::leaseGrant, request).getID();
+        } catch (StatusRuntimeException e) {
+            if (Refusal.LEASE_EXISTS.text().equals(e.getStatus().getDescription())) {
+                return id;
+            }
+            throw e;
+        }
     }
 
     private static <Q, A> A call(BiConsumer<Q, StreamObserver<A>> method, Q request)

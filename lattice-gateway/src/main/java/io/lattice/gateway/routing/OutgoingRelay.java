@@ -11,6 +11,7 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.json.CallHeaders;
+import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -41,6 +42,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
                             "hasleader",
                             "client-api-version",
                             "grpcgateway-accept",
+                            SessionLease.ID.name(),
                             TenantFence.REPEATED.name())
                     .map(name -> Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER))
                     .toList();

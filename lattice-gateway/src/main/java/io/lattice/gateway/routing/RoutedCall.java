@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
 import io.netty.util.internal.ThreadExecutorMap;
@@ -32,6 +33,10 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     private static final Logger LOG = LoggerFactory.getLogger(RoutedCall.class);
     private static final long PAUSE_MS_MIN = 2;
     private static final long PAUSE_MS_MAX = 50;
+
+    /// A waiting call whose attempt has lasted this long was being served. Its refusal starts the
+    /// timeout again, so that it outlasts any number of moves.
+    private static final long SERVED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final TenantRouter router;
     private final ServerCall<Q, A> call;
@@ -72,6 +77,9 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
 
     static <Q, A> RoutedCall<Q, A> start(
             TenantRouter router, ServerCall<Q, A> call, Metadata headers) {
+        if (TenantFence.isLasting(call.getMethodDescriptor())) {
+            SessionLease.choose(headers);
+        }
         RoutedCall<Q, A> routed = new RoutedCall<>(router, call, headers);
         Tenant tenant = Tenant.current();
         routed.service =
@@ -84,7 +92,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     }
 
     /// Ends an attempt that the fence has refused, and schedules the next one.
-    private void refused(Tenant tenant, Metadata trailers) {
+    private void refused(Tenant tenant, Metadata trailers, long beganNanos) {
         ServerCall.Listener<Q> abandoned = service;
         if (over || abandoned == null) {
             return;
@@ -92,8 +100,12 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         service = null;
         abandoned.onCancel();
         long now = System.nanoTime();
-        if (pauseMs == 0) {
+        boolean hasWaited =
+                TenantFence.isLasting(call.getMethodDescriptor())
+                        && now - beganNanos >= SERVED_NANOS;
+        if (pauseMs == 0 || hasWaited) {
             firstRefusalNanos = now;
+            headers.discardAll(TenantFence.REPEATED);
             headers.put(TenantFence.REPEATED, "true");
         } else if (now - firstRefusalNanos >= router.timeoutNanos()) {
             call.close(tenant.elsewhere(), new Metadata());
@@ -191,6 +203,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     private final class Attempt extends SimpleForwardingServerCall<Q, A> {
         private final Tenant tenant;
         private final Attributes attributes;
+        private final long beganNanos = System.nanoTime();
         private volatile boolean repeatable = true;
         private volatile boolean closed;
 
@@ -243,7 +256,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
             if (!TenantFence.hasRefused(status)) {
                 super.close(status, trailers);
             } else if (repeatable) {
-                later(() -> refused(tenant, trailers));
+                later(() -> refused(tenant, trailers, beganNanos));
             } else {
                 later(() -> {
                     var _ = router.follow(tenant, trailers);

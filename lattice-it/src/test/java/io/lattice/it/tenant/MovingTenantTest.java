@@ -54,6 +54,9 @@ class MovingTenantTest {
 
     private static final int RELAY = 2;
 
+    /// The default of `limits.request_timeout_ms`.
+    private static final int REQUEST_TIMEOUT_SECONDS = 7;
+
     private static GrownCluster grown;
 
     @BeforeAll
@@ -182,6 +185,48 @@ class MovingTenantTest {
         LockGrpc.newBlockingStub(grown.channel(1, "locks"))
                 .unlock(UnlockRequest.newBuilder().setKey(held.getKey()).build());
         assertThat(waiter.get(30, TimeUnit.SECONDS).getKey().toStringUtf8()).isEqualTo("lock/2");
+    }
+
+    @Test
+    void aWaiterWithoutALeaseKeepsItsPlaceAndOutlastsMovesThatAreFarApart() throws Exception {
+        grown.createTenant("standby", "g1");
+        LockRequest lock = LockRequest.newBuilder().setName(bytes("lock")).build();
+        LeaseGrpc.LeaseBlockingStub leases =
+                LeaseGrpc.newBlockingStub(grown.channel(RELAY, "standby"));
+        leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(300).build());
+        LockResponse held =
+                LockGrpc.newBlockingStub(grown.channel(0, "standby"))
+                        .lock(lock.toBuilder().setLease(1).build());
+        Future<LockResponse> waiter =
+                LockGrpc.newFutureStub(grown.channel(RELAY, "standby")).lock(lock);
+        grown.await(
+                "the waiter has queued",
+                () -> grown.kv(0, "standby").range(everything().build()).getCount() == 2);
+
+        grown.move("standby", "g2");
+        leases.leaseGrant(
+                LeaseGrantRequest.newBuilder()
+                        .setID(2)
+                        .setTTL(REQUEST_TIMEOUT_SECONDS + 1)
+                        .build());
+        grown.await(
+                "more than the request timeout has passed",
+                () ->
+                        leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(2).build())
+                                        .getTTL()
+                                < 0);
+        grown.move("standby", "g1");
+
+        assertThat(waiter).isNotDone();
+        LockGrpc.newBlockingStub(grown.channel(1, "standby"))
+                .unlock(UnlockRequest.newBuilder().setKey(held.getKey()).build());
+        LockResponse taken = waiter.get(30, TimeUnit.SECONDS);
+        assertThat(grown.kv(0, "standby").range(everything().build()).getKvsList())
+                .singleElement()
+                .satisfies(kv -> {
+                    assertThat(kv.getKey()).isEqualTo(taken.getKey());
+                    assertThat(kv.getCreateRevision()).isEqualTo(3);
+                });
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.lattice.gateway.lease.LeaseService;
 import io.lattice.gateway.lease.LeaseTicker;
 import io.lattice.gateway.lock.ElectionService;
 import io.lattice.gateway.lock.LockService;
+import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.lock.WaitingCalls;
 import io.lattice.gateway.maintenance.AutoCompactor;
 import io.lattice.gateway.maintenance.ClusterService;
@@ -275,8 +276,9 @@ final class HostedGroup {
                         keys.bindService(),
                         leases.bindService(),
                         watches.bindService(),
-                        new LockService(waiting).bindService(),
-                        new ElectionService(waiting).bindService());
+                        ServerInterceptors.intercept(new LockService(waiting), new SessionLease()),
+                        ServerInterceptors.intercept(
+                                new ElectionService(waiting), new SessionLease()));
         List<ServerServiceDefinition> aboutCluster =
                 List.of(
                         new MaintenanceService(
