@@ -18,11 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Issues and verifies JSON Web Tokens with etcd's claims. A token contains its user's name, and is
 /// valid until it expires or until users or roles change. The `tenant` claim names the only tenant
-/// for which a token is valid. A token without that claim is for the default tenant.
+/// for which a token is valid. A token without that claim is for the default tenant. The `since` claim
+/// limits a token to one stay of its tenant in a group, so that it is void for a later tenant of that name.
 final class SignedTokens implements Tokens {
     private static final String USER = "username";
     private static final String REVISION = "revision";
     private static final String TENANT = "tenant";
+    private static final String SINCE = "since";
     private static final String EXPIRES = "exp";
     private static final String NOT_BEFORE = "nbf";
 
@@ -51,7 +53,13 @@ final class SignedTokens implements Tokens {
     /// The claims of a token whose signature has been verified.
     ///
     /// @param begins the start of validity, in seconds since 1970 like `ends`
-    private record Claims(String user, long revision, String tenant, double begins, double ends) {}
+    private record Claims(
+            String user,
+            long revision,
+            String tenant,
+            @Nullable Long since,
+            double begins,
+            double ends) {}
 
     /// Creates the token provider.
     ///
@@ -76,6 +84,7 @@ final class SignedTokens implements Tokens {
         claims.addProperty(REVISION, authRevision);
         if (!tenant.name().equals(defaultTenant)) {
             claims.addProperty(TENANT, tenant.name());
+            claims.addProperty(SINCE, tenant.route().since());
         }
         claims.addProperty(USER, user);
         String text = encode(utf8(header.toString())) + "." + encode(utf8(claims.toString()));
@@ -108,7 +117,10 @@ final class SignedTokens implements Tokens {
             }
         }
         long now = clock.instant().getEpochSecond();
-        return claims.tenant.equals(tenant.name()) && now >= claims.begins && now < claims.ends
+        return claims.tenant.equals(tenant.name())
+                        && (claims.since == null || claims.since == tenant.route().since())
+                        && now >= claims.begins
+                        && now < claims.ends
                 ? new Requester(claims.user, claims.revision)
                 : null;
     }
@@ -139,6 +151,7 @@ final class SignedTokens implements Tokens {
                     user.getAsString(),
                     revision.getAsLong(),
                     tenant == null ? defaultTenant : tenant.getAsString(),
+                    claims.has(SINCE) ? Long.valueOf(claims.get(SINCE).getAsLong()) : null,
                     time(claims, NOT_BEFORE, Double.NEGATIVE_INFINITY),
                     time(claims, EXPIRES, Double.POSITIVE_INFINITY));
         } catch (IllegalArgumentException

@@ -69,6 +69,11 @@ class SignedTokensTest {
     }
 
     @Test
+    void aTokenIsVoidForALaterTenantOfTheSameName() {
+        assertThat(tokens.find(ACME.routedTo(ACME.group(), 12, 12), give(ACME), 9)).isNull();
+    }
+
+    @Test
     void aTokenThatAnEtcdWouldTakeIsTaken() {
         String claims = "{\"username\":\"bob\",\"revision\":3.0}";
 
