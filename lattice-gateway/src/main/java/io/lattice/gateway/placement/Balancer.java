@@ -76,11 +76,14 @@ public final class Balancer {
                 .build();
     }
 
-    /// Starts the next move, unless one is running. A move whose group does not respond is not
+    /// Starts the next move, unless one is running. A move whose source or target does not respond is not
     /// waited for, and a group that refuses a move is left out.
     public void step() throws InterruptedException {
         TenantListing.Survey survey = listing.survey();
-        if (survey.tenants().stream().anyMatch(it -> it.getState() == TenantStatus.State.MOVING)) {
+        if (survey.tenants().stream()
+                .anyMatch(it ->
+                        it.getState() == TenantStatus.State.MOVING
+                                && survey.groups().containsKey(it.getDocument().getMoveTo()))) {
             return;
         }
         Map<String, GroupState> candidates = new HashMap<>(survey.groups());

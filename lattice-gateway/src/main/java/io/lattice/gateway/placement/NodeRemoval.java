@@ -43,7 +43,7 @@ record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id) {
         NodeDocument node = documents.nodes().getOrDefault(id, NodeDocument.getDefaultInstance());
         for (String group : node.getLeavingList()) {
             GroupDocument document = documents.groups().get(group);
-            String waiting = document == null ? null : leave(group, document);
+            String waiting = document == null ? null : leave(group, document, documents);
             if (waiting != null) {
                 return RemoveNodeResponse.newBuilder().setWaitingFor(waiting).build();
             }
@@ -106,14 +106,17 @@ record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id) {
                                 .build());
     }
 
-    /// Takes the node out of a group once all its other voters vote. Returns what that is waiting for,
+    /// Takes the node out of a group once all the voters that stay vote. A node that does not vote yet is
+    /// taken out at once. Returns what that is waiting for,
     /// or null if the node has left.
-    private @Nullable String leave(String group, GroupDocument document)
+    private @Nullable String leave(String group, GroupDocument document, DocumentDraft documents)
             throws InterruptedException {
         GroupState state = groups.describe(group, List.of(), ClusterCatalog.CALL_TIMEOUT);
         if (document.getReplicasList().stream().anyMatch(this::isSelf)) {
             for (Replica other : document.getReplicasList()) {
-                if (!isSelf(other)
+                if (state.getVotersList().contains(id)
+                        && !isSelf(other)
+                        && !isLeaving(documents, other.getNodeId())
                         && other.getRole() == Replica.Role.VOTER
                         && !state.getVotersList().contains(other.getNodeId())) {
                     return "node %s to catch up with group %s".formatted(other.getNodeId(), group);

@@ -23,9 +23,11 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.stream.Collectors;
 
@@ -73,15 +75,29 @@ public final class TenantLifecycle {
                         ? states.get(group)
                         : groups.describe(group, List.of(keyspace), ClusterCatalog.CALL_TIMEOUT);
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
+        if (hasData(state) && !request.getKeepData()) {
+            throw dataFound(name, group);
+        }
         long highest = Keyspace.highestEpoch(state.getKeyspaces(0).getResidence());
+        Set<TenantDocument> proposed = new HashSet<>();
         ManifestDocuments stored =
                 catalog.store((draft, seen) -> {
-                    // The revision exceeds the epochs of all earlier tenants of this name, also in
-                    // groups that have not responded.
-                    long epoch = Math.max(seen.revision(), highest) + 1;
-                    TenantDocument.Builder document =
-                            settings.toBuilder().setGroup(group).setRoutingEpoch(epoch);
-                    if (draft.tenants().put(name, document.setSince(epoch).build()) != null) {
+                    TenantDocument found = draft.tenants().get(name);
+                    if (found == null) {
+                        // The revision exceeds the epochs of all earlier tenants of this name, also
+                        // in
+                        // groups that have not responded.
+                        long epoch = Math.max(seen.revision(), highest) + 1;
+                        TenantDocument document =
+                                settings.toBuilder()
+                                        .setGroup(group)
+                                        .setRoutingEpoch(epoch)
+                                        .setSince(epoch)
+                                        .build();
+                        draft.tenants().put(name, document);
+                        proposed.add(document);
+                    } else if (!proposed.contains(found)) {
+                        // Otherwise only the response to this call's own write was lost.
                         throw inUse(name);
                     }
                 });
@@ -93,16 +109,11 @@ public final class TenantLifecycle {
             CreateTenantRequest request, DocumentDraft documents, Map<String, GroupState> states) {
         String wanted = request.getGroup();
         for (Map.Entry<String, GroupState> group : states.entrySet()) {
-            KeyspaceState left = group.getValue().getKeyspaces(0);
-            if (left.getUsed() && Keyspace.isResident(left.getResidence())) {
+            if (hasData(group.getValue())) {
                 if (request.getKeepData() && (wanted.isEmpty() || wanted.equals(group.getKey()))) {
                     return group.getKey();
                 }
-                throw ClusterCatalog.refusal(
-                        Status.FAILED_PRECONDITION,
-                        "found data of a tenant %s in group %s; allowed another name, or --keep-data to take that data over in its group"
-                                .formatted(
-                                        ClusterCatalog.quote(request.getName()), group.getKey()));
+                throw dataFound(request.getName(), group.getKey());
             }
         }
         if (!wanted.isEmpty()) {
@@ -123,6 +134,19 @@ public final class TenantLifecycle {
                 .map(Map.Entry::getKey)
                 // The caller asks that group again, and reports why it cannot take the tenant.
                 .orElse(documents.groupNames().getFirst());
+    }
+
+    /// Returns whether a group holds a former tenant's data in the keyspace that it was asked about.
+    private static boolean hasData(GroupState group) {
+        KeyspaceState left = group.getKeyspaces(0);
+        return left.getUsed() && Keyspace.isResident(left.getResidence());
+    }
+
+    private static StatusRuntimeException dataFound(String name, String group) {
+        return ClusterCatalog.refusal(
+                Status.FAILED_PRECONDITION,
+                "found data of a tenant %s in group %s; allowed another name, or --keep-data to take that data over in its group"
+                        .formatted(ClusterCatalog.quote(name), group));
     }
 
     /// Completes the creation of a tenant that has a document, if its group has no record of it.
