@@ -23,12 +23,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param directories exactly two directories
 record IdentityFile(List<Path> directories) {
-    /// The name of the local copy of the control plane's manifest, which may be written before the
-    /// identity.
-    private static final String MANIFEST_COPY = "MANIFEST";
-
-    /// The name of the local copy of the catalog, which a node also has before its first group.
-    private static final String CATALOG_COPY = "CATALOG";
+    /// The local copies of the manifest and the catalog, which a node has before its first group.
+    private static final List<String> EARLIER_FILES = List.of("MANIFEST", "CATALOG");
 
     private static final String NAME = "IDENTITY";
     private static final String SCRATCH_NAME = NAME + ".tmp";
@@ -75,10 +71,7 @@ record IdentityFile(List<Path> directories) {
                     .filter(name ->
                             !name.equals(DirectoryLocks.FILE)
                                     && !name.equals("lost+found")
-                                    // The control plane's manifest arrives before the node is
-                                    // assigned to a group.
-                                    && !name.startsWith(MANIFEST_COPY)
-                                    && !name.startsWith(CATALOG_COPY)
+                                    && EARLIER_FILES.stream().noneMatch(name::startsWith)
                                     && !RestoredState.isFolderOfRestore(name)
                                     && !name.startsWith(NAME))
                     .findFirst()

@@ -3,7 +3,11 @@ package io.lattice.server.tenants;
 import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.lattice.gateway.wire.JsonText;
+import io.lattice.proto.admin.ClusterStatus;
+import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.TenantName;
+import io.lattice.proto.admin.TenantStatus;
+import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.terminal.ClusterConnection;
@@ -81,6 +85,19 @@ abstract class AdminCommand implements Callable<Integer> {
 
     final ParameterException misused(String text) {
         return new ParameterException(spec.commandLine(), text);
+    }
+
+    static ClusterStatus describe(EtcdClient cluster) throws IOException, InterruptedException {
+        return cluster.admin(
+                admin -> admin.describeCluster(DescribeClusterRequest.getDefaultInstance()));
+    }
+
+    /// Suspends or resumes a tenant.
+    static TenantStatus setActive(EtcdClient cluster, String tenant, boolean active)
+            throws IOException, InterruptedException {
+        UpdateTenantRequest.Builder request = UpdateTenantRequest.newBuilder().setName(tenant);
+        request.getSettingsBuilder().setActive(active);
+        return cluster.admin(admin -> admin.updateTenant(request.build()));
     }
 
     static TenantName named(String tenant) {

@@ -1,7 +1,6 @@
 package io.lattice.server.tenants;
 
 import io.lattice.proto.admin.CreateGroupRequest;
-import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.GroupStatus;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.time.Durations;
@@ -51,12 +50,7 @@ final class GroupCreateCommand extends AdminCommand {
             }
             Thread.sleep(POLL_PAUSE);
             status =
-                    cluster
-                            .admin(admin ->
-                                    admin.describeCluster(
-                                            DescribeClusterRequest.getDefaultInstance()))
-                            .getGroupsList()
-                            .stream()
+                    describe(cluster).getGroupsList().stream()
                             .filter(it -> it.getName().equals(group))
                             .findFirst()
                             .orElse(status);

@@ -1,7 +1,6 @@
 package io.lattice.server.tenants;
 
 import io.lattice.proto.admin.ClusterStatus;
-import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.GroupStatus;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.Table;
@@ -22,9 +21,7 @@ final class GroupListCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        ClusterStatus status =
-                cluster.admin(admin ->
-                        admin.describeCluster(DescribeClusterRequest.getDefaultInstance()));
+        ClusterStatus status = describe(cluster);
         Table table = new Table("GROUP", "STATE", "LEADER", "TENANTS", "STORED", "NODES");
         for (GroupStatus group : status.getGroupsList()) {
             boolean led = !group.getLeader().isEmpty();

@@ -7,6 +7,7 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.Confirmation;
 import io.lattice.server.terminal.Table;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,6 +40,12 @@ final class TenantEraseCommand extends AdminCommand {
             throw new IOException(
                     "found the tenant %s in use; allowed a tenant that `lattice tenant suspend` has suspended"
                             .formatted(tenant));
+        }
+        List<String> certificates = document.getIdentities().getCertificatesList();
+        if (!certificates.isEmpty()) {
+            err().printf(
+                            "lattice: warning: stop the clients with the certificates %s first. Once no tenant lists them, they get the default tenant, unless tenants.default_tenant_open is false%n",
+                            String.join(", ", certificates));
         }
         confirmation.requireName(
                 "This erases tenant %s with %s of data. Type its name to go on:"

@@ -1,6 +1,5 @@
 package io.lattice.server.tenants;
 
-import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
 import java.util.Map;
@@ -22,10 +21,6 @@ final class TenantResumeCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        UpdateTenantRequest.Builder request = UpdateTenantRequest.newBuilder().setName(tenant);
-        request.getSettingsBuilder().setActive(true);
-        say(
-                cluster.admin(admin -> admin.updateTenant(request.build())),
-                "tenant " + tenant + " is resumed");
+        say(setActive(cluster, tenant, true), "tenant " + tenant + " is resumed");
     }
 }

@@ -1,6 +1,5 @@
 package io.lattice.server.tenants;
 
-import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
 import java.util.Map;
@@ -25,10 +24,6 @@ final class TenantSuspendCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        UpdateTenantRequest.Builder request = UpdateTenantRequest.newBuilder().setName(tenant);
-        request.getSettingsBuilder().setActive(false);
-        say(
-                cluster.admin(admin -> admin.updateTenant(request.build())),
-                "tenant " + tenant + " is suspended");
+        say(setActive(cluster, tenant, false), "tenant " + tenant + " is suspended");
     }
 }

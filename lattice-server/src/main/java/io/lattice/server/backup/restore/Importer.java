@@ -65,6 +65,11 @@ public final class Importer {
                                 DescribeImportRequest.newBuilder().setTenant(tenant).build()));
     }
 
+    /// Returns the tenant's state after the last step.
+    public ImportState state() {
+        return state;
+    }
+
     Residence residence() {
         return state.getResidence();
     }
