@@ -56,5 +56,12 @@ public interface KeyReader {
         /// Receives a `current` key and its record, and returns whether to continue the scan. The
         /// sink owns both arrays afterwards.
         boolean accept(byte[] key, byte[] record);
+
+        /// Receives a stored key that does not exist at the revision, and returns whether to
+        /// continue. A scan may pass any number of such keys between two records. Only the readers
+        /// of a [ReadView] call this.
+        default boolean skip(byte[] key) {
+            return true;
+        }
     }
 }

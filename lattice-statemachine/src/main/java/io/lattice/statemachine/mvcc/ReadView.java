@@ -152,6 +152,11 @@ public final class ReadView implements AutoCloseable {
         return new InMemoryReader(state.keyspaces().get(keyspace));
     }
 
+    /// Opens a reader for long scans of a keyspace. The caller closes it before the view.
+    public PassingScans passing(int keyspace) {
+        return new PassingScans(this, snapshot.passing(), state.sweeps(), keyspace);
+    }
+
     /// Scans like [KeyReader#scan], but evicts nothing from RocksDB's block cache.
     public void passKeys(KeyRange range, long revision, KeyReader.Sink sink) {
         long at = VisibleKeys.orLatest(revision, revision(KeyCodec.keyspaceOf(range.lower())));
@@ -245,7 +250,7 @@ public final class ReadView implements AutoCloseable {
     /// Receives the stored event or the deleted key at one revision, and returns whether to
     /// continue.
     @FunctionalInterface
-    private interface AtRevision {
+    interface AtRevision {
         boolean accept(long main, int sub, byte[] found);
     }
 
@@ -257,7 +262,7 @@ public final class ReadView implements AutoCloseable {
     ///     otherwise empty
     /// @param stored receives the stored events
     /// @param toCome receives the keys whose deletion has not been written yet
-    private void scanEvents(
+    void scanEvents(
             Cursor events,
             int keyspace,
             Revision from,
@@ -318,15 +323,19 @@ public final class ReadView implements AutoCloseable {
     /// Returns the record that the changed key had at the main revision before the change. Returns
     /// null if the key did not exist then, or if that revision is compacted.
     public byte @Nullable [] recordBefore(Change change) {
+        return recordBefore(snapshot, change);
+    }
+
+    byte @Nullable [] recordBefore(StoreReader store, Change change) {
         int keyspace = change.keyspace();
         if (change.isCreation() || change.revision() - 1 < compactRevision(keyspace)) {
             return null;
         }
         if (!change.namesPrevious()) {
-            return StoredKeys.at(snapshot, change.key(), change.revision() - 1);
+            return StoredKeys.at(store, change.key(), change.revision() - 1);
         }
         return StoredKeys.walk(
-                snapshot,
+                store,
                 change.key(),
                 new Revision(change.previousMain(), change.previousSub()),
                 change.revision() - 1);

@@ -236,7 +236,7 @@ final class StoredKeys {
                 live.next();
                 liveKey = live.valid() ? live.key() : null;
             }
-            if (record != null && key != null && !sink.accept(key, record)) {
+            if (key != null && !(record == null ? sink.skip(key) : sink.accept(key, record))) {
                 return false;
             }
         }

@@ -39,7 +39,19 @@ final class VisibleKeys {
             return StoredKeys.scan(store, range, revision, part, sink);
         }
         KeyReader.Sink shown =
-                (key, record) -> sweeps.hide(key, record, revision) || sink.accept(key, record);
+                new KeyReader.Sink() {
+                    @Override
+                    public boolean accept(byte[] key, byte[] record) {
+                        return sweeps.hide(key, record, revision)
+                                ? sink.skip(key)
+                                : sink.accept(key, record);
+                    }
+
+                    @Override
+                    public boolean skip(byte[] key) {
+                        return sink.skip(key);
+                    }
+                };
         return scan(sweeps.all().size(), range, revision, part, shown);
     }
 

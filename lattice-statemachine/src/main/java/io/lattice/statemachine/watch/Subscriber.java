@@ -520,6 +520,20 @@ public final class Subscriber {
         }
     }
 
+    /// Returns the number of revisions by which the slowest watcher trails the newest revision.
+    public long revisionsBehind() {
+        long next = behind.stream().mapToLong(Watcher::next).min().orElse(Long.MAX_VALUE);
+        synchronized (hub.lock()) {
+            if (lagging && inStep > 0) {
+                next = Math.min(next, from);
+            } else if (!queue.isEmpty()) {
+                next = Math.min(next, queue.getFirst().event.revision());
+            }
+            long revision = counters().revision();
+            return next > revision ? 0 : revision + 1 - next;
+        }
+    }
+
     /// Returns the number of open watchers.
     public int watchers() {
         return inStep + behind.size();

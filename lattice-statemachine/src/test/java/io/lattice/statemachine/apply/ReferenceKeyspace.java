@@ -71,6 +71,19 @@ public final class ReferenceKeyspace {
         return compacted;
     }
 
+    /// Returns the keys that existed at a revision, even at a compacted one.
+    public NavigableMap<ByteString, KeyValue> keysAt(long revision) {
+        return states.get((int) revision);
+    }
+
+    /// Returns what a revision wrote, in order. A deletion has only its key.
+    public List<KeyValue> changesAt(long revision) {
+        return bucket.stream()
+                .filter(stored -> stored.main() == revision)
+                .map(Stored::keyValue)
+                .toList();
+    }
+
     public Message put(PutRequest request) {
         Work work = new Work();
         work.check(request);
