@@ -33,6 +33,16 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
     /// The only method of that service that concerns just the caller's tenant.
     private static final String DESCRIBE_HISTORY = ADMIN_SERVICE + "DescribeHistory";
 
+    /// The standing of a client.
+    public enum Rank {
+        /// It is concerned only with its own tenant.
+        CLIENT,
+        /// It administers the cluster, because `admin.identities` is empty.
+        ADMINISTRATOR,
+        /// Its certificate is in `admin.identities`.
+        LISTED
+    }
+
     public Administration {
         identities = Set.copyOf(identities);
     }

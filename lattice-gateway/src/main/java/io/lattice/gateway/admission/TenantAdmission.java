@@ -79,6 +79,8 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private static final String HEALTH_SERVICE = "grpc.health.v1.Health";
 
     private static final Set<String> UNCOUNTED = Set.of("etcdserverpb.Lease/LeaseKeepAlive");
+    private static final Set<String> DIAGNOSES =
+            Set.of("lattice.inspect.v1.Inspect/Status", "lattice.inspect.v1.Inspect/Load");
     private static final String SNAPSHOT = "etcdserverpb.Maintenance/Snapshot";
 
     private final Supplier<Tenants> tenants;
@@ -198,7 +200,11 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
             return refuse(call, unserved.asRuntimeException());
         }
         TenantMeter meter = tenant.meter();
-        boolean counts = !UNCOUNTED.contains(method.getFullMethodName());
+        boolean counts =
+                !UNCOUNTED.contains(method.getFullMethodName())
+                        && !(meter.isLimited()
+                                && DIAGNOSES.contains(method.getFullMethodName())
+                                && meter.admitDiagnosis());
         boolean unary = method.getType().clientSendsOneMessage();
         if (counts) {
             long waitNanos = meter.admit(0);
@@ -232,6 +238,16 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     public @Nullable String tenantName(ServerCall<?, ?> call, Metadata headers) {
         Tenant tenant = choose(call, headers.get(TENANT), tenants.get());
         return tenant == null ? null : tenant.name();
+    }
+
+    /// Returns the standing of the client whose call is starting on this thread.
+    public Administration.Rank rank(ServerCall<?, ?> call) {
+        if (connectionOf(call).isAdministrator()) {
+            return Administration.Rank.LISTED;
+        }
+        return administration.refusal(false, Tenant.current(), tenants.get()) == null
+                ? Administration.Rank.ADMINISTRATOR
+                : Administration.Rank.CLIENT;
     }
 
     /// Returns a check for whether the call that is starting on this thread has since lost access

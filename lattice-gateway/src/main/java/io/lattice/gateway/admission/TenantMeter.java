@@ -22,12 +22,15 @@ public final class TenantMeter {
     /// shortest usual TTL is 2 s.
     private static final int KEEPALIVES_PER_LEASE = 2;
 
+    private static final int DIAGNOSES_PER_SECOND = 5;
+
     private final @Nullable Bucket requests;
     private final @Nullable Bucket bytes;
 
     /// Holds nanoseconds, because the rate of keepalives changes with the number of leases.
     private final @Nullable Bucket keepAlives;
 
+    private final @Nullable Bucket diagnoses;
     private final QuotaPolicy quota;
     private final LongAdder throttled;
 
@@ -41,6 +44,7 @@ public final class TenantMeter {
         this.requests = bucket(quota.requestsPerSecond());
         this.bytes = bucket(quota.bytesPerSecond());
         this.keepAlives = requests == null ? null : bucket(PERIOD.toNanos());
+        this.diagnoses = isLimited() ? bucket(DIAGNOSES_PER_SECOND) : null;
     }
 
     /// Returns the meter for a policy: this one if the policy is unchanged, otherwise a meter with
@@ -78,6 +82,12 @@ public final class TenantMeter {
         }
         used(size);
         return 0;
+    }
+
+    /// Admits one of the few calls that find out who has used up the quota. They have a rate of
+    /// their own.
+    boolean admitDiagnosis() {
+        return diagnoses != null && diagnoses.tryConsume(1);
     }
 
     /// Returns whether the tenant has a request rate limit or a byte rate limit.

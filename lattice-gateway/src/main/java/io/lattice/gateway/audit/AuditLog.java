@@ -65,6 +65,15 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                     "lattice.admin.v1.Admin/GetTenant",
                     "lattice.admin.v1.Admin/PlanBalance",
                     "lattice.admin.v1.Admin/DescribeCluster",
+                    "lattice.inspect.v1.Inspect/Browse",
+                    "lattice.inspect.v1.Inspect/Search",
+                    "lattice.inspect.v1.Inspect/Usage",
+                    "lattice.inspect.v1.Inspect/History",
+                    "lattice.inspect.v1.Inspect/Changes",
+                    "lattice.inspect.v1.Inspect/Leases",
+                    "lattice.inspect.v1.Inspect/Watchers",
+                    "lattice.inspect.v1.Inspect/Load",
+                    "lattice.inspect.v1.Inspect/Status",
                     "grpc.health.v1.Health/Check",
                     "grpc.health.v1.Health/Watch");
 

@@ -19,6 +19,7 @@ public final class AuditedFields {
             Set.of(
                     "key",
                     "range_end",
+                    "prefix",
                     "lease",
                     "revision",
                     "ID",

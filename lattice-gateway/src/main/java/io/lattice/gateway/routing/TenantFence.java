@@ -76,6 +76,15 @@ public final class TenantFence implements ServerInterceptor {
                     "etcdserverpb.Maintenance/HashKV",
                     "etcdserverpb.Maintenance/Snapshot",
                     "v3electionpb.Election/Leader",
+                    "lattice.inspect.v1.Inspect/Browse",
+                    "lattice.inspect.v1.Inspect/Search",
+                    "lattice.inspect.v1.Inspect/Usage",
+                    "lattice.inspect.v1.Inspect/History",
+                    "lattice.inspect.v1.Inspect/Changes",
+                    "lattice.inspect.v1.Inspect/Leases",
+                    "lattice.inspect.v1.Inspect/Watchers",
+                    "lattice.inspect.v1.Inspect/Load",
+                    "lattice.inspect.v1.Inspect/Status",
                     "lattice.admin.v1.Admin/DescribeHistory");
 
     private final IntFunction<Keyspace> keyspaces;
@@ -94,7 +103,8 @@ public final class TenantFence implements ServerInterceptor {
                 && Refusal.FENCED.text().equals(status.getDescription());
     }
 
-    static boolean isLasting(MethodDescriptor<?, ?> method) {
+    /// Returns whether a call lasts until the client or a change of the keys ends it.
+    public static boolean isLasting(MethodDescriptor<?, ?> method) {
         return LASTING.contains(method.getFullMethodName());
     }
 

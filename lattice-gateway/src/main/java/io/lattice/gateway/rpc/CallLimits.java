@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// - It ends a long-lived call when the client loses access to the tenant.
 ///
 /// gRPC's health calls have no tenant: unary ones are not limited, and their streams have a
-/// separate limit. The interceptor runs directly after [TenantAdmission]. Thread-safe. Calls start
+/// separate limit. The interceptor runs after [TenantAdmission]. Thread-safe. Calls start
 /// on the event loops.
 public final class CallLimits implements ServerInterceptor {
     /// The unary methods that may wait without a time limit.

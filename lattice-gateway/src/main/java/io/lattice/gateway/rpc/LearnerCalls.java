@@ -9,20 +9,25 @@ import io.grpc.Status;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.statemachine.txn.Refusal;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /// A gRPC interceptor that, while this node is a learner, refuses the calls that an etcd learner
 /// refuses: everything except `Status`, `Snapshot` and serializable `Range` requests. The rules
-/// come from etcd's `server/etcdserver/api/v3rpc/interceptor.go`. Thread-safe.
+/// come from etcd's `server/etcdserver/api/v3rpc/interceptor.go`. A learner also describes itself
+/// through `Inspect`. Thread-safe.
 ///
 /// @param learns reports whether this node is a learner
 public record LearnerCalls(BooleanSupplier learns) implements ServerInterceptor {
     private static final Set<String> SERVED =
             Set.of(
                     MaintenanceGrpc.getStatusMethod().getFullMethodName(),
-                    MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
+                    MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
+                    InspectGrpc.getWatchersMethod().getFullMethodName(),
+                    InspectGrpc.getLoadMethod().getFullMethodName(),
+                    InspectGrpc.getStatusMethod().getFullMethodName());
 
     private static final String RANGE = KVGrpc.getRangeMethod().getFullMethodName();
 

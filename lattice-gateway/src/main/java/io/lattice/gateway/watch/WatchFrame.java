@@ -1,5 +1,6 @@
 package io.lattice.gateway.watch;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
@@ -25,24 +26,29 @@ public final class WatchFrame {
 
     private static final byte[] NOTHING = new byte[0];
 
+    /// The number of events of a parsed frame, until somebody asks for it.
+    private static final int UNCOUNTED = -1;
+
     private final List<byte[]> pieces;
     private final int length;
+    private final int events;
     private final boolean packed;
 
-    private WatchFrame(List<byte[]> pieces, int length) {
-        this(pieces, length, false);
+    private WatchFrame(List<byte[]> pieces, int length, int events) {
+        this(pieces, length, events, false);
     }
 
-    private WatchFrame(List<byte[]> pieces, int length, boolean packed) {
+    private WatchFrame(List<byte[]> pieces, int length, int events, boolean packed) {
         this.pieces = pieces;
         this.length = length;
+        this.events = events;
         this.packed = packed;
     }
 
     /// Encodes a response that has no events, or whose events are not shared.
     public static WatchFrame of(WatchResponse response) {
         byte[] encoded = response.toByteArray();
-        return new WatchFrame(List.of(encoded), encoded.length);
+        return new WatchFrame(List.of(encoded), encoded.length, response.getEventsCount());
     }
 
     /// Creates a frame from shared events.
@@ -70,7 +76,7 @@ public final class WatchFrame {
                 pieces.add(previous);
             }
         }
-        return new WatchFrame(pieces, length);
+        return new WatchFrame(pieces, length, events.size());
     }
 
     /// Sends the frames, as one packed message if there are several.
@@ -85,12 +91,14 @@ public final class WatchFrame {
         List<byte[]> pieces = new ArrayList<>(5 * frames.size());
         pieces.addAll(first.pieces);
         int further = 0;
+        int events = first.events();
         for (WatchFrame frame : frames.subList(1, frames.size())) {
             pieces.add(frameHeader(frame.length));
             pieces.addAll(frame.pieces);
+            events += frame.events();
             further += PackedMessages.FRAME_HEADER_BYTES + frame.length;
         }
-        WatchFrame pack = new WatchFrame(pieces, first.length, true);
+        WatchFrame pack = new WatchFrame(pieces, first.length, events, true);
         PackedMessages.send(first.length, frames.size() - 1, further, () -> call.accept(pack));
     }
 
@@ -134,6 +142,28 @@ public final class WatchFrame {
         return length;
     }
 
+    /// Returns the size of all responses in this frame.
+    public int bytes() {
+        return packed ? pieces.stream().mapToInt(piece -> piece.length).sum() : length;
+    }
+
+    /// Returns the number of events in this frame.
+    public int events() {
+        if (events != UNCOUNTED) {
+            return events;
+        }
+        CodedInputStream in = CodedInputStream.newInstance(pieces.getFirst());
+        int count = 0;
+        try {
+            for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
+                count += tag == EVENTS_TAG ? 1 : 0;
+            }
+        } catch (IOException e) {
+            throw new IllegalStateException("a node has relayed a malformed response", e);
+        }
+        return count;
+    }
+
     /// The gRPC marshaller for watch frames. A parsed frame holds its bytes in a single array.
     public static final class FrameMarshaller implements Marshaller<WatchFrame> {
         @Override
@@ -145,7 +175,7 @@ public final class WatchFrame {
         public WatchFrame parse(InputStream stream) {
             try {
                 byte[] bytes = stream.readAllBytes();
-                return new WatchFrame(List.of(bytes), bytes.length);
+                return new WatchFrame(List.of(bytes), bytes.length, UNCOUNTED);
             } catch (IOException e) {
                 throw new IllegalStateException("a frame in memory can't be read", e);
             }

@@ -1,5 +1,6 @@
 package io.lattice.gateway.watch;
 
+import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
@@ -21,13 +22,15 @@ import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
+import io.lattice.proto.inspect.WatchersRequest;
+import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.RefusalException;
 import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -39,7 +42,7 @@ public final class WatchService implements BindableService {
     private final GroupHandle group;
     private final IntFunction<WatchContext> newContext;
     private final Map<Integer, WatchContext> contexts = new ConcurrentHashMap<>();
-    private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
+    private final StreamDirectory streams = new StreamDirectory();
     private volatile boolean stopping;
 
     /// Creates the service for one Raft group.
@@ -93,8 +96,8 @@ public final class WatchService implements BindableService {
                     Supplier<StreamControl> control =
                             call.getAttributes().get(StreamControl.OF_CALL);
                     StreamControl stream = control == null ? StreamControl.NONE : control.get();
-                    return ServerCalls.<WatchRequest, WatchFrame>asyncBidiStreamingCall(
-                                    responses -> open(responses, packs, stream))
+                    return ServerCalls.<WatchRequest, WatchFrame>asyncBidiStreamingCall(responses ->
+                                    open(responses, packs, stream, call.getAttributes()))
                             .startCall(call, metadata);
                 };
         return ServerServiceDefinition.builder(
@@ -116,7 +119,10 @@ public final class WatchService implements BindableService {
     }
 
     private StreamObserver<WatchRequest> open(
-            StreamObserver<WatchFrame> responses, boolean packs, StreamControl control) {
+            StreamObserver<WatchFrame> responses,
+            boolean packs,
+            StreamControl control,
+            Attributes client) {
         WatchStream stream =
                 WatchStream.open(
                         (ServerCallStreamObserver<WatchFrame>) responses,
@@ -125,7 +131,7 @@ public final class WatchService implements BindableService {
                         control,
                         permit(Tenant.current().keyspace()),
                         streams::remove);
-        streams.add(stream);
+        streams.add(stream, Tenant.current().keyspace(), client);
         if (stopping) {
             stream.cutOff(ErrorMapper.status(ProposalFailure.STOPPED));
         }
@@ -150,13 +156,19 @@ public final class WatchService implements BindableService {
 
     /// Returns the number of open streams.
     public int activeStreams() {
-        return streams.size();
+        return streams.all().size();
+    }
+
+    /// Describes a page of a keyspace's streams, without the name of this node.
+    public CompletableFuture<WatchersResponse.Builder> describe(
+            int keyspace, WatchersRequest request) {
+        return streams.describe(keyspace, request.getFrom());
     }
 
     /// Ends all streams, which would otherwise last as long as their clients keep them open. The
     /// clients continue on another node.
     public void stop() {
         stopping = true;
-        streams.forEach(stream -> stream.cutOff(ErrorMapper.status(ProposalFailure.STOPPED)));
+        streams.all().forEach(stream -> stream.cutOff(ErrorMapper.status(ProposalFailure.STOPPED)));
     }
 }

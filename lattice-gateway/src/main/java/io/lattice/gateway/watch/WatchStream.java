@@ -9,6 +9,7 @@ import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
+import io.lattice.proto.inspect.WatchStreamSummary;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Refusal;
@@ -20,6 +21,7 @@ import io.lattice.statemachine.watch.Subscriber;
 import io.lattice.statemachine.watch.Watcher;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -471,6 +473,12 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
                         "lattice: the watch stream had no watcher for "
                                 + TimeUnit.NANOSECONDS.toMillis(timeout)
                                 + " ms"));
+    }
+
+    /// Describes the stream's watchers. May be called from any thread.
+    CompletableFuture<WatchStreamSummary.Builder> describe() {
+        return CompletableFuture.supplyAsync(
+                () -> StreamDirectory.describe(subscriber, requests.watches()), thread::run);
     }
 
     /// Ends the stream with an error. May be called from any thread.

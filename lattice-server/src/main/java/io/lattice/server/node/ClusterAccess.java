@@ -26,6 +26,7 @@ import io.lattice.server.catalog.CatalogManifest;
 import io.lattice.server.catalog.OwnCatalog;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Objects;
@@ -118,6 +119,8 @@ final class ClusterAccess implements AutoCloseable {
                 .setNodeId(nodeId)
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
                 .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))
+                .addAllClientUrls(
+                        config.cluster().clientUrls().stream().map(URI::toString).toList())
                 .build();
     }
 

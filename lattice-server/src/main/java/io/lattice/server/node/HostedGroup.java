@@ -12,6 +12,8 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Authentication;
 import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.corruption.CorruptionCheck;
+import io.lattice.gateway.inspect.InspectService;
+import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
@@ -276,6 +278,7 @@ final class HostedGroup {
                         keys.bindService(),
                         leases.bindService(),
                         watches.bindService(),
+                        new InspectService(raft, gate, node.fairScans()).bindService(),
                         ServerInterceptors.intercept(new LockService(waiting), new SessionLease()),
                         ServerInterceptors.intercept(
                                 new ElectionService(waiting), new SessionLease()));
@@ -300,6 +303,7 @@ final class HostedGroup {
                                         node.scheduler())
                                 .bindService(),
                         authentication.service().bindService(),
+                        NodeViews.authorization(),
                         new AdminService(raft, gate, node.fairScans(), node.access().adminParts())
                                 .bindService());
         ArrivingTenants arriving = new ArrivingTenants(raft);
@@ -423,8 +427,8 @@ final class HostedGroup {
         return raft.view().leader() != null;
     }
 
-    int watchStreams() {
-        return watches.activeStreams();
+    WatchService watches() {
+        return watches;
     }
 
     /// Returns the handlers that serve the group's calls, with their interceptors.

@@ -20,6 +20,8 @@ import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.http.Limits;
+import io.lattice.gateway.inspect.LoadMeter;
+import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.gateway.routing.RelayService;
@@ -405,9 +407,14 @@ public final class LatticeNode {
                 : new AuditLog(audit.reads(), requestIds, admission::tenantName);
     }
 
-    private List<ServerServiceDefinition> services() {
+    private List<ServerServiceDefinition> services(TenantAdmission admission, LoadMeter load) {
+        NodeViews views =
+                new NodeViews(
+                        admission,
+                        load,
+                        new NodeReports(config, groups, manifests, access.adminParts(), observer));
         return Stream.concat(
-                        EtcdServices.API.stream().map(router::route),
+                        EtcdServices.API.stream().map(router::route).map(views::serve),
                         Stream.of(health.getHealthService().bindService()))
                 .toList();
     }
@@ -426,6 +433,7 @@ public final class LatticeNode {
                         HostedGroup.ACCESS_POLL_MS,
                         HostedGroup.ACCESS_POLL_MS,
                         TimeUnit.MILLISECONDS);
+        LoadMeter load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
         int connections = connectionsMax();
         return ClientPort.start(
                 listeners,
@@ -438,8 +446,10 @@ public final class LatticeNode {
                         connections < config.grpc().maxConnections()
                                 ? "the limit of open files"
                                 : "max_connections"),
-                services().stream().map(checks::check).toList(),
-                audit == null ? List.of(admission, limits) : List.of(audit, admission, limits),
+                services(admission, load).stream().map(checks::check).toList(),
+                audit == null
+                        ? List.of(admission, load, limits)
+                        : List.of(audit, admission, load, limits),
                 audit == null
                         ? List.of(admission, new ClientName())
                         : List.of(audit, admission, new ClientName()),

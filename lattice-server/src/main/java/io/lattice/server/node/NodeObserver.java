@@ -192,6 +192,11 @@ final class NodeObserver implements AutoCloseable {
         }
     }
 
+    /// Returns for how long a member has not responded, or zero if that is not known.
+    Duration silence(String raftId) {
+        return contacts.silence(raftId);
+    }
+
     /// Returns the statistics of the connections between this node and each peer.
     List<Peer> links() {
         Map<String, Peer> links = new TreeMap<>();
@@ -328,7 +333,7 @@ final class NodeObserver implements AutoCloseable {
             countedBytes += stored.counted().bytes();
             countedInUseBytes += stored.counted().inUseBytes();
             leases += stored.leases();
-            watchStreams += group.watchStreams();
+            watchStreams += group.watches().activeStreams();
             watchers = watchers.plus(group.raft().watches().census());
         }
 

@@ -1,0 +1,182 @@
+package io.lattice.gateway.inspect;
+
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
+import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.auth.Credentials;
+import io.lattice.gateway.rpc.LinearizableGate;
+import io.lattice.gateway.rpc.Reply;
+import io.lattice.proto.inspect.BrowseRequest;
+import io.lattice.proto.inspect.ChangesRequest;
+import io.lattice.proto.inspect.HistoryRequest;
+import io.lattice.proto.inspect.InspectGrpc;
+import io.lattice.proto.inspect.LeasesRequest;
+import io.lattice.proto.inspect.LeasesResponse;
+import io.lattice.proto.inspect.ScanPosition;
+import io.lattice.proto.inspect.SearchRequest;
+import io.lattice.proto.inspect.UsageRequest;
+import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.inspect.ChangesPage;
+import io.lattice.statemachine.inspect.HistoryPage;
+import io.lattice.statemachine.inspect.InspectedView;
+import io.lattice.statemachine.inspect.LeasesPage;
+import io.lattice.statemachine.inspect.PageBudget;
+import io.lattice.statemachine.inspect.SearchPage;
+import io.lattice.statemachine.inspect.TreePage;
+import io.lattice.statemachine.inspect.UsagePage;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.txn.Caller;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+
+/// Implements the part of `lattice.inspect.v1.Inspect` that reads a tenant's data. Each page waits
+/// for a read index, and is then read from one view in the tenant's turn on the scan threads.
+public final class InspectService {
+    private static final long READ_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final int DEPTH_MAX = 32;
+    private static final int TEXT_BYTES_MAX = 256;
+
+    private final GroupHandle group;
+    private final LinearizableGate gate;
+    private final FairExecutor scans;
+
+    /// Creates the service of one Raft group.
+    public InspectService(GroupHandle group, LinearizableGate gate, FairExecutor scans) {
+        this.group = group;
+        this.gate = gate;
+        this.scans = scans;
+    }
+
+    /// Returns the methods. [NodeViews] has the others of the service.
+    public ServerServiceDefinition bindService() {
+        return ServerServiceDefinition.builder(InspectGrpc.SERVICE_NAME)
+                .addMethod(
+                        InspectGrpc.getBrowseMethod(), paged(InspectService::check, TreePage::read))
+                .addMethod(
+                        InspectGrpc.getSearchMethod(),
+                        paged(InspectService::check, SearchPage::read))
+                .addMethod(
+                        InspectGrpc.getUsageMethod(), paged(InspectService::check, UsagePage::read))
+                .addMethod(
+                        InspectGrpc.getHistoryMethod(),
+                        paged(InspectService::check, HistoryPage::read))
+                .addMethod(
+                        InspectGrpc.getChangesMethod(),
+                        paged(InspectService::check, ChangesPage::read))
+                .addMethod(
+                        InspectGrpc.getLeasesMethod(),
+                        paged(request -> limit(request.getLimit()), this::leases))
+                .build();
+    }
+
+    /// Returns the handler of a method.
+    ///
+    /// @param check validates a request, and returns its limit on rows
+    private <Q, A> ServerCallHandler<Q, A> paged(
+            ToIntFunction<Q> check, BiFunction<InspectedView, Q, A> reader) {
+        return ServerCalls.asyncUnaryCall((request, observer) -> {
+            Reply<A> reply = new Reply<>(observer);
+            int limit;
+            try {
+                limit = check.applyAsInt(request);
+            } catch (StatusRuntimeException e) {
+                reply.fail(e);
+                return;
+            }
+            int keyspace = Tenant.current().keyspace();
+            Caller caller = Credentials.current();
+            Runnable read =
+                    () -> {
+                        if (reply.isWanted()) {
+                            reply.guard(() ->
+                                    reply.ok(
+                                            read(
+                                                    keyspace,
+                                                    caller,
+                                                    limit,
+                                                    page -> reader.apply(page, request))));
+                        }
+                    };
+            gate.await(() -> reply.guard(() -> scans.of(keyspace).execute(read)), reply::fail);
+        });
+    }
+
+    private <A> A read(int keyspace, Caller caller, int limit, Function<InspectedView, A> reader) {
+        long began = System.nanoTime();
+        PageBudget budget =
+                new PageBudget(limit, () -> System.nanoTime() - began >= READ_NANOS_MAX);
+        try (ReadView view = group.store().view()) {
+            return reader.apply(new InspectedView(view, keyspace, caller, budget));
+        }
+    }
+
+    private LeasesResponse leases(InspectedView page, LeasesRequest request) {
+        return LeasesPage.read(page, request).toBuilder()
+                .setTotal(group.store().leaseCount(page.keyspace()))
+                .build();
+    }
+
+    private static int check(BrowseRequest request) {
+        within("separator", request.getSeparator().size(), 0, 1, " bytes");
+        checkRevisions(request.getRevision(), request.getFrom());
+        return limit(request.getLimit());
+    }
+
+    private static int check(SearchRequest request) {
+        within("text", request.getText().size(), 1, TEXT_BYTES_MAX, " bytes");
+        checkRevisions(request.getRevision(), request.getFrom());
+        return limit(request.getLimit());
+    }
+
+    private static int check(UsageRequest request) {
+        within("separator", request.getSeparator().size(), 0, 1, " bytes");
+        within("depth", request.getDepth(), 0, DEPTH_MAX, "");
+        checkRevisions(0, request.getFrom());
+        return 0;
+    }
+
+    private static int check(HistoryRequest request) {
+        if (request.getKey().isEmpty()) {
+            throw invalid("key: found nothing; allowed a key");
+        }
+        checkRevisions(request.getRevision(), request.getFrom());
+        return limit(request.getLimit());
+    }
+
+    private static int check(ChangesRequest request) {
+        checkRevisions(
+                Math.min(request.getFirstRevision(), request.getLastRevision()), request.getFrom());
+        return limit(request.getLimit());
+    }
+
+    private static void checkRevisions(long revision, ScanPosition from) {
+        if (revision < 0) {
+            throw invalid("revision: found %d; allowed 0 or more".formatted(revision));
+        }
+        if (from.getSnapshot() < 0 || from.getRevision() < 0 || from.getSub() < 0) {
+            throw invalid("from: found a negative number; allowed the field next of a response");
+        }
+    }
+
+    private static int limit(int limit) {
+        within("limit", limit, 0, PageBudget.ROWS_MAX, "");
+        return limit;
+    }
+
+    private static void within(String field, int found, int min, int max, String unit) {
+        if (found < min || found > max) {
+            throw invalid(
+                    "%s: found %d%s; allowed %d to %d".formatted(field, found, unit, min, max));
+        }
+    }
+
+    private static StatusRuntimeException invalid(String text) {
+        return Status.INVALID_ARGUMENT.withDescription("lattice: " + text).asRuntimeException();
+    }
+}

@@ -1,0 +1,155 @@
+package io.lattice.gateway.inspect;
+
+import com.google.common.base.Ascii;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.lattice.gateway.admission.RefusedMessage;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.audit.AuditLog;
+import io.lattice.gateway.routing.TenantFence;
+import io.lattice.gateway.security.ClientName;
+import io.lattice.gateway.watch.WatchFrame;
+import io.lattice.gateway.wire.ClientAddresses;
+import io.lattice.gateway.wire.LongMessage;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/// Adds one call to the [LoadMeter]. A call with a single request counts when it ends or first
+/// responds, because its user is known only then. The requests of a stream count as they arrive.
+///
+/// Requests arrive on the event loop, and the service may respond from any thread.
+final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private static final int NAME_CHARS_MAX = 64;
+    private static final int NOT_PENDING = -1;
+
+    private final LoadMeter meter;
+    private final String tenant = Tenant.current().name();
+    private final long beganNanos;
+
+    /// The size of a single request that was not counted yet.
+    private final AtomicInteger pendingBytes = new AtomicInteger(NOT_PENDING);
+
+    private volatile String user = "";
+    private volatile @Nullable ByteString prefix;
+
+    MeteredCall(ServerCall<Q, A> call, LoadMeter meter) {
+        super(call);
+        this.meter = meter;
+        this.beganNanos = meter.nanos();
+    }
+
+    Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
+        AuditLog.UserNote audit = AuditLog.userNote();
+        Context noting =
+                AuditLog.noting(name -> {
+                    user = name;
+                    audit.user(name);
+                });
+        Context outer = noting.attach();
+        try {
+            return new Requests(next.startCall(this, headers));
+        } finally {
+            noting.detach(outer);
+        }
+    }
+
+    /// Returns this call's row with its request counted, or null if nobody looks.
+    private LoadTable.@Nullable Sums row() {
+        int requestBytes = pendingBytes.getAndSet(NOT_PENDING);
+        LoadTable table = meter.table();
+        if (table == null) {
+            return null;
+        }
+        LoadTable.Sums row =
+                table.row(
+                        new LoadTable.Label(
+                                tenant,
+                                shortened(
+                                        Objects.requireNonNullElse(
+                                                getAttributes().get(ClientName.COMMON), "")),
+                                shortened(user),
+                                ClientAddresses.of(getAttributes()),
+                                String.valueOf(getMethodDescriptor().getBareMethodName()),
+                                prefix));
+        if (requestBytes != NOT_PENDING) {
+            row.addRequest(requestBytes);
+        }
+        return row;
+    }
+
+    private static String shortened(String name) {
+        return Ascii.truncate(name, NAME_CHARS_MAX, "...");
+    }
+
+    @Override
+    public void sendMessage(A message) {
+        LoadTable.Sums row = row();
+        if (row != null) {
+            row.addResponse(
+                    bytes(message), message instanceof WatchFrame frame ? frame.events() : 0);
+        }
+        super.sendMessage(message);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        LoadTable.Sums row = row();
+        if (row != null && !status.isOk()) {
+            row.addError();
+        }
+        if (row != null && !TenantFence.isLasting(getMethodDescriptor())) {
+            row.addTime(meter.nanos() - beganNanos);
+        }
+        super.close(status, trailers);
+    }
+
+    private static int bytes(Object message) {
+        return switch (message) {
+            case MessageLite whole -> whole.getSerializedSize();
+            case LongMessage inParts -> inParts.length();
+            case WatchFrame frame -> frame.bytes();
+            case RefusedMessage refused -> refused.bytes();
+            default -> 0;
+        };
+    }
+
+    private final class Requests extends SimpleForwardingServerCallListener<Q> {
+        Requests(Listener<Q> service) {
+            super(service);
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            prefix = RequestPrefixes.with(prefix, message);
+            if (getMethodDescriptor().getType().clientSendsOneMessage()) {
+                pendingBytes.set(bytes(message));
+            } else {
+                LoadTable.Sums row = row();
+                if (row != null) {
+                    row.addRequest(bytes(message));
+                }
+            }
+            super.onMessage(message);
+        }
+
+        /// Counts a request that its client has given up on.
+        @Override
+        public void onCancel() {
+            if (pendingBytes.get() != NOT_PENDING) {
+                LoadTable.Sums row = row();
+                if (row != null) {
+                    row.addError();
+                }
+            }
+            super.onCancel();
+        }
+    }
+}

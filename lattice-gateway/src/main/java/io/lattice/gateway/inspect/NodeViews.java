@@ -1,0 +1,162 @@
+package io.lattice.gateway.inspect;
+
+import com.google.protobuf.Message;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.admission.TenantAdmission;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.rpc.Reply;
+import io.lattice.proto.inspect.InspectGrpc;
+import io.lattice.proto.inspect.LoadRequest;
+import io.lattice.proto.inspect.LoadResponse;
+import io.lattice.proto.inspect.NodeReport;
+import io.lattice.proto.inspect.NodeReportRequest;
+import io.lattice.proto.inspect.WatchersRequest;
+import io.lattice.proto.inspect.WatchersResponse;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the calls of `Inspect` that describe the node that a client has called: Watchers, Load and
+/// Status.
+///
+/// Only the tenant's group knows its users, and this node need not belong to it. Such a call is
+/// therefore routed like any other, and the group's [#authorization] responds with an empty message
+/// if the caller is root. This interceptor, which stands before the router, then sends this node's
+/// response instead.
+public final class NodeViews implements ServerInterceptor {
+    private static final Set<String> METHODS =
+            Set.of(
+                    InspectGrpc.getWatchersMethod().getFullMethodName(),
+                    InspectGrpc.getLoadMethod().getFullMethodName(),
+                    InspectGrpc.getStatusMethod().getFullMethodName());
+
+    private final TenantAdmission admission;
+    private final LoadMeter load;
+    private final Source node;
+
+    /// Describes the node. The methods run on virtual threads, and may block.
+    public interface Source {
+        WatchersResponse watchers(Tenant tenant, WatchersRequest request)
+                throws InterruptedException;
+
+        NodeReport report(Viewer viewer, NodeReportRequest request) throws InterruptedException;
+    }
+
+    public NodeViews(TenantAdmission admission, LoadMeter load, Source node) {
+        this.admission = admission;
+        this.load = load;
+        this.node = node;
+    }
+
+    /// Returns a group's side of these methods. Its interceptors do all the work.
+    public static ServerServiceDefinition authorization() {
+        return ServerServiceDefinition.builder(InspectGrpc.SERVICE_NAME)
+                .addMethod(
+                        InspectGrpc.getWatchersMethod(),
+                        responding(WatchersResponse.getDefaultInstance()))
+                .addMethod(
+                        InspectGrpc.getLoadMethod(), responding(LoadResponse.getDefaultInstance()))
+                .addMethod(
+                        InspectGrpc.getStatusMethod(), responding(NodeReport.getDefaultInstance()))
+                .build();
+    }
+
+    private static <Q, A> ServerCallHandler<Q, A> responding(A empty) {
+        return ServerCalls.asyncUnaryCall((_, observer) -> new Reply<>(observer).ok(empty));
+    }
+
+    /// Returns a routed service, with this interceptor if it is `Inspect`.
+    public ServerServiceDefinition serve(ServerServiceDefinition routed) {
+        return routed.getServiceDescriptor().getName().equals(InspectGrpc.SERVICE_NAME)
+                ? ServerInterceptors.intercept(routed, this)
+                : routed;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (!METHODS.contains(call.getMethodDescriptor().getFullMethodName())) {
+            return next.startCall(call, headers);
+        }
+        Authorizing<Q, A> authorizing =
+                new Authorizing<>(call, new Viewer(Tenant.current(), admission.rank(call)));
+        return new SimpleForwardingServerCallListener<>(next.startCall(authorizing, headers)) {
+            @Override
+            public void onMessage(Q message) {
+                authorizing.request = message;
+                super.onMessage(message);
+            }
+        };
+    }
+
+    private Message respond(Viewer viewer, @Nullable Object request) throws InterruptedException {
+        return switch (request) {
+            case WatchersRequest watchers -> node.watchers(viewer.tenant(), watchers);
+            case LoadRequest since -> load.read(viewer, since);
+            case NodeReportRequest status -> node.report(viewer, status);
+            case null, default ->
+                    throw new IllegalStateException(
+                            "a group has accepted a call without a request");
+        };
+    }
+
+    /// The call as the group sees it. Only a failure reaches the client.
+    private final class Authorizing<Q, A> extends SimpleForwardingServerCall<Q, A> {
+        private final Viewer viewer;
+        private volatile @Nullable Q request;
+
+        Authorizing(ServerCall<Q, A> call, Viewer viewer) {
+            super(call);
+            this.viewer = viewer;
+        }
+
+        @Override
+        public void sendHeaders(Metadata headers) {
+            // They are sent with this node's response.
+        }
+
+        @Override
+        public void sendMessage(A empty) {
+            // The status says all.
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            if (status.isOk()) {
+                Blocking.serve(new Responder<>(delegate()), () -> respond(viewer, request));
+            } else {
+                super.close(status, trailers);
+            }
+        }
+    }
+
+    /// Sends the response to a call.
+    private record Responder<A>(ServerCall<?, A> call) implements StreamObserver<Message> {
+        @Override
+        @SuppressWarnings("unchecked") // The type of the request has chosen that of the response.
+        public void onNext(Message response) {
+            call.sendHeaders(new Metadata());
+            call.sendMessage((A) response);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            call.close(Status.fromThrowable(failure), new Metadata());
+        }
+
+        @Override
+        public void onCompleted() {
+            call.close(Status.OK, new Metadata());
+        }
+    }
+}

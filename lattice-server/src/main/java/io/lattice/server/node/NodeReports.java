@@ -1,0 +1,277 @@
+package io.lattice.server.node;
+
+import io.grpc.Deadline;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.admin.AdminParts;
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.inspect.NodeViews;
+import io.lattice.gateway.inspect.Viewer;
+import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.command.PublishMember;
+import io.lattice.proto.inspect.GroupReport;
+import io.lattice.proto.inspect.MemberReport;
+import io.lattice.proto.inspect.NodeReport;
+import io.lattice.proto.inspect.NodeReportRequest;
+import io.lattice.proto.inspect.TenantReport;
+import io.lattice.proto.inspect.WatchersRequest;
+import io.lattice.proto.inspect.WatchersResponse;
+import io.lattice.proto.peer.NodeState;
+import io.lattice.raft.GroupHandle;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.observability.BackupState;
+import io.lattice.server.observability.BuildVersion;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.mvcc.KeyRange;
+import io.lattice.statemachine.mvcc.ReadView;
+import java.io.File;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Describes this node for `lattice status`, `lattice top` and the console. It probes the other nodes
+/// when it is asked, so the report is current also without telemetry. The methods block. Thread-safe.
+final class NodeReports implements NodeViews.Source {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeReports.class);
+
+    /// How long a report waits for other nodes.
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
+    /// How long a response waits for results that need no other node.
+    private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final int TENANTS_MAX = 1_000;
+
+    private final LatticeConfig config;
+    private final HostedGroups groups;
+    private final Manifests manifests;
+    private final AdminParts parts;
+    private final NodeObserver observer;
+
+    NodeReports(
+            LatticeConfig config,
+            HostedGroups groups,
+            Manifests manifests,
+            AdminParts parts,
+            NodeObserver observer) {
+        this.config = config;
+        this.groups = groups;
+        this.manifests = manifests;
+        this.parts = parts;
+        this.observer = observer;
+    }
+
+    @Override
+    public WatchersResponse watchers(Tenant tenant, WatchersRequest request)
+            throws InterruptedException {
+        WatchersResponse.Builder response = WatchersResponse.newBuilder();
+        for (HostedGroup group : groups.served()) {
+            if (group.name().equals(tenant.group())) {
+                response =
+                        Blocking.await(
+                                group.watches().describe(tenant.keyspace(), request),
+                                Blocking.deadline(LOCAL_TIMEOUT));
+            }
+        }
+        return response.setNode(config.cluster().nodeId()).build();
+    }
+
+    @Override
+    public NodeReport report(Viewer viewer, NodeReportRequest request) throws InterruptedException {
+        NodeReport.Builder report =
+                NodeReport.newBuilder()
+                        .setCluster(config.cluster().name())
+                        .setNode(config.cluster().nodeId())
+                        .setVersion(BuildVersion.lattice())
+                        .setTenant(viewer.tenant().name())
+                        .setManifestState(manifests.source().state().toString())
+                        .setManifestRefused(manifests.isRefusing());
+        List<Probe> probes =
+                groups.all().stream()
+                        .filter(group ->
+                                viewer.isAdministrator()
+                                        || group.name().equals(viewer.tenant().group()))
+                        .map(Probe::start)
+                        .toList();
+        addTenants(report, viewer);
+        if (viewer.isAdministrator()) {
+            File data = config.paths().dataDir().toFile();
+            report.setDiskBytes(data.getTotalSpace()).setFreeBytes(data.getUsableSpace());
+            if (request.getAllNodes()) {
+                addOtherNodes(report);
+            }
+        }
+        for (Probe probe : probes) {
+            report.addGroups(group(probe));
+        }
+        return report.build();
+    }
+
+    /// The questions about one group that are in flight.
+    ///
+    /// @param responding the Raft identities of the members that respond
+    /// @param confirmed whether a majority confirms the leader
+    private record Probe(
+            HostedGroup group,
+            List<GroupHandle.Member> members,
+            Future<Set<String>> responding,
+            Future<Boolean> confirmed) {
+        static Probe start(HostedGroup group) {
+            GroupHandle raft = group.raft();
+            List<GroupHandle.Member> members = raft.members();
+            CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+            raft.readIndex()
+                    .await(
+                            System.nanoTime() + PROBE_TIMEOUT.toNanos(),
+                            () -> confirmed.complete(true),
+                            _ -> confirmed.complete(false));
+            return new Probe(
+                    group,
+                    members,
+                    raft.peers()
+                            .answering(
+                                    members.stream().map(GroupHandle.Member::raftId).toList(),
+                                    PROBE_TIMEOUT.toNanos()),
+                    confirmed);
+        }
+    }
+
+    private GroupReport group(Probe probe) throws InterruptedException {
+        Deadline deadline = Blocking.deadline(LOCAL_TIMEOUT);
+        Set<String> responding = Blocking.await(probe.responding(), deadline);
+        GroupReport.Builder report =
+                GroupReport.newBuilder().setConfirmed(Blocking.await(probe.confirmed(), deadline));
+        GroupHandle raft = probe.group().raft();
+        String leader = raft.view().leader();
+        Map<String, PublishMember> published = published(raft);
+        for (GroupHandle.Member member : probe.members()) {
+            boolean responds = responding.contains(member.raftId());
+            MemberReport.Builder listed =
+                    report.addMembersBuilder()
+                            .setNode(member.nodeId())
+                            .addAllClientUrls(
+                                    published
+                                            .getOrDefault(
+                                                    member.nodeId(),
+                                                    PublishMember.getDefaultInstance())
+                                            .getClientUrlsList())
+                            .setListener(member.listener())
+                            .setResponds(responds)
+                            .setSilentSeconds(
+                                    responds ? 0 : observer.silence(member.raftId()).toSeconds());
+            Long lag = raft.metrics().lagEntries(member.raftId());
+            if (lag != null) {
+                listed.setLagEntries(lag);
+            }
+        }
+        return report.setName(probe.group().name())
+                .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
+                .setTerm(raft.view().term())
+                .setAppliedIndex(raft.view().appliedIndex())
+                .setDurability(probe.group().member().durability().name().toLowerCase(Locale.ROOT))
+                .build();
+    }
+
+    private static Map<String, PublishMember> published(GroupHandle raft) {
+        try (ReadView view = raft.store().view()) {
+            return view.members();
+        } catch (StoreUnavailableException e) {
+            LOG.debug("a snapshot is being installed", e);
+            return Map.of();
+        }
+    }
+
+    private void addOtherNodes(NodeReport.Builder report) throws InterruptedException {
+        Map<String, Manifest.Replica> others = new TreeMap<>(manifests.source().current().nodes());
+        others.remove(config.cluster().nodeId());
+        groups.all()
+                .forEach(group ->
+                        group.raft().members().forEach(member -> others.remove(member.nodeId())));
+        Map<String, NodeState> states = parts.groups().greet(others.values(), false, PROBE_TIMEOUT);
+        others.forEach((name, replica) ->
+                report.addNodesBuilder()
+                        .setNode(name)
+                        .setResponds(states.containsKey(name))
+                        .addAllClientUrls(
+                                replica.clientUrls().isEmpty()
+                                        ? states.getOrDefault(name, NodeState.getDefaultInstance())
+                                                .getClientUrlsList()
+                                        : replica.clientUrls()));
+    }
+
+    private void addTenants(NodeReport.Builder report, Viewer viewer) {
+        String own = viewer.tenant().name();
+        List<TenantReport> tenants = new ArrayList<>();
+        for (HostedTenant hosted : parts.directory().hosted()) {
+            try {
+                if (viewer.isAdministrator() || hosted.tenant().name().equals(own)) {
+                    tenants.add(tenant(hosted));
+                }
+            } catch (StoreUnavailableException e) {
+                LOG.debug("a snapshot is being installed", e);
+            }
+        }
+        tenants.sort(
+                Comparator.comparing((TenantReport tenant) -> !tenant.getName().equals(own))
+                        .thenComparing(tenant ->
+                                tenant.getAlarmsCount() == 0
+                                        && tenant.getBackup().getState()
+                                                != TenantBackup.State.FAILING));
+        int listed = Math.min(tenants.size(), TENANTS_MAX);
+        report.addAllTenants(tenants.subList(0, listed)).setMoreTenants(tenants.size() - listed);
+    }
+
+    private TenantReport tenant(HostedTenant hosted) {
+        Tenant tenant = hosted.tenant();
+        int keyspace = tenant.keyspace();
+        StateStore store = hosted.group().store();
+        TenantReport.Builder report =
+                TenantReport.newBuilder()
+                        .setName(tenant.name())
+                        .setGroup(tenant.group())
+                        .setSuspended(!tenant.service().active())
+                        .setStoredBytes(store.keyspaceBytes(keyspace, true))
+                        .setQuotaBytes(tenant.quota().storedBytes())
+                        .setLeases(store.leaseCount(keyspace));
+        try (ReadView view = store.view()) {
+            report.setRevision(view.revision(keyspace))
+                    .setCompactRevision(Math.max(0, view.compactRevision(keyspace)))
+                    .addAllAlarms(
+                            view.alarms(keyspace).stream()
+                                    .map(alarm -> alarm.getAlarm().name())
+                                    .distinct()
+                                    .toList());
+            if (view.knowsCounts()) {
+                report.setKeys(
+                        view.keyspace(keyspace)
+                                .count(KeyRange.all(keyspace), report.getRevision()));
+            }
+        }
+        switch (BackupStates.of(hosted, config.backup())) {
+            case BackupState.On on ->
+                    report.getBackupBuilder()
+                            .setState(on.backup().getState())
+                            .setSavedRevision(
+                                    on.backup().getRestorable()
+                                            ? on.backup().getMark().getRevision()
+                                            : 0)
+                            .setLagSeconds(on.lagSeconds())
+                            .setIntervalSeconds(on.interval().toSeconds());
+            case BackupState.Arriving _ ->
+                    report.getBackupBuilder().setState(TenantBackup.State.ARRIVING);
+            case BackupState.Off _, BackupState.Leftover _ -> report.clearBackup();
+        }
+        return report.build();
+    }
+}
