@@ -34,7 +34,7 @@ kubernetes: ## a real kube-apiserver on three nodes, which are killed one by one
 fuzz: ## any bytes for all that reads bytes from outside (ARGS="--for 10m json config")
 	@scripts/fuzz $(ARGS)
 
-lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, the launcher, systemd unit, Dockerfile, Helm chart
+lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, Biome, the launcher, systemd unit, Dockerfile, Helm chart
 	@scripts/install-lint-needs
 	@echo "==> checking the format"
 	@scripts/mvn -q spotless:check
@@ -46,6 +46,8 @@ lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, the launcher
 	@scripts/lint-shell
 	@echo "==> checking the Python files"
 	@scripts/lint-python
+	@echo "==> checking the console's page"
+	@.tools/biome/bin/biome ci --error-on-warnings lattice-server/src/main/resources
 	@echo "==> checking the systemd unit and the Dockerfile"
 	@scripts/lint-packaging
 	@echo "==> checking the Helm chart"
@@ -55,11 +57,12 @@ lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, the launcher
 outdated: ## name the libraries, Go modules and the JDK that have newer releases
 	@scripts/outdated
 
-bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the first minutes, backup and restore (ARGS="--quick" for a first impression)
+bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the first minutes, backup and restore, du and top (ARGS="--quick" for a first impression)
 	@scripts/bench/kubernetes $(filter --quick,$(ARGS))
 	@scripts/bench/run $(ARGS)
 	@scripts/bench/fresh $(filter --quick,$(ARGS))
 	@scripts/bench/backup $(filter --quick,$(ARGS))
+	@scripts/bench/inspection $(filter --quick,$(ARGS))
 
 clean: ## remove everything that builds have made; a cluster in .cluster stays
 	@echo "==> removing target/, dist/ and build-output/"

@@ -56,6 +56,10 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <awssdk.version>2.59.7</awssdk.version>
     <tink.version>1.24.0</tink.version>
+    <diffutils.version>4.18</diffutils.version>
+    <jline.version>4.6.0</jline.version>
+    <htm.version>3.1.1</htm.version>
+    <uplot.version>1.6.30</uplot.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -66,6 +70,7 @@
     <jazzer.version>0.30.0</jazzer.version>
     <jmh.version>1.37</jmh.version>
     <jetcd.version>0.8.7</jetcd.version>
+    <selenium.version>4.53.0</selenium.version>
     <surefire.version>3.6.1</surefire.version>
     <!-- How many test processes run at a time: one more than processors on a small machine, since tests wait a lot. -->
     <forkCount>3</forkCount>
@@ -300,6 +305,38 @@
         <groupId>io.etcd</groupId>
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${diffutils.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jline</groupId>
+        <artifactId>jline-terminal-ffm</artifactId>
+        <version>${jline.version}</version>
+        <exclusions>
+          <!-- Only the JNI provider needs these native libraries. -->
+          <exclusion>
+            <groupId>org.jline</groupId>
+            <artifactId>jline-native</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>${htm.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-chrome-driver</artifactId>
+        <version>${selenium.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

@@ -1,6 +1,8 @@
 package io.lattice.server.cli;
 
 import io.lattice.server.backup.commands.BackupCommands;
+import io.lattice.server.console.ConsoleCommand;
+import io.lattice.server.inspect.commands.InspectCommands;
 import io.lattice.server.tenants.TenantCommands;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -36,7 +38,9 @@ final class LatticeCommand implements Runnable {
     /// Builds the picocli parser with all subcommands.
     static CommandLine commandLine(
             PrintWriter out, PrintWriter err, Map<String, String> environment, NodeRunner runner) {
-        List<CommandLine> clients = new ArrayList<>(TenantCommands.all(environment));
+        List<CommandLine> clients = new ArrayList<>(InspectCommands.all(environment));
+        clients.add(new CommandLine(new ConsoleCommand(environment)));
+        clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
         CommandLine lattice =
                 new CommandLine(new LatticeCommand())
@@ -58,6 +62,7 @@ final class LatticeCommand implements Runnable {
         return lattice.addSubcommand(new MigrateCommand())
                 .addSubcommand(new ResizeCommand())
                 .addSubcommand(new VersionCommand())
+                .addSubcommand(new CompletionCommand())
                 .addSubcommand(new CommandLine.HelpCommand())
                 .registerConverter(Path.class, LatticeCommand::path)
                 .setCaseInsensitiveEnumValuesAllowed(true)

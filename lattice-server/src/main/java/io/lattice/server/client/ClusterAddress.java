@@ -41,6 +41,12 @@ public record ClusterAddress(
         return new ClusterAddress(name, rotated, ca, certificate, key, login, tenant);
     }
 
+    /// Returns the address of one node, with the same credentials.
+    public ClusterAddress only(URI endpoint) {
+        return new ClusterAddress(
+                endpoint.getAuthority(), List.of(endpoint), ca, certificate, key, login, tenant);
+    }
+
     List<ManagedChannel> connect() throws IOException {
         boolean secure = endpoints.stream().anyMatch(url -> "https".equals(url.getScheme()));
         return Channels.to(endpoints, secure ? tls() : null, Integer.MAX_VALUE);

@@ -16,13 +16,18 @@ import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.proto.etcdserverpb.StatusRequest;
+import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
+import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -51,10 +56,11 @@ public final class EtcdClient implements AutoCloseable {
     /// quickly. Later retries last longer, because the cluster may be restarting.
     private static final long FIRST_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(2);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final ClusterAddress address;
     private final List<ManagedChannel> channels;
+    private final long patienceNanos;
     private volatile int current;
     private volatile boolean reached;
     private volatile @Nullable String token;
@@ -63,6 +69,14 @@ public final class EtcdClient implements AutoCloseable {
     ///
     /// @throws IOException if the certificates cannot be used
     public EtcdClient(ClusterAddress address) throws IOException {
+        this(address, PATIENCE);
+    }
+
+    /// Creates a client that retries for a given time.
+    ///
+    /// @throws IOException if the certificates cannot be used
+    public EtcdClient(ClusterAddress address, Duration patience) throws IOException {
+        this.patienceNanos = patience.toNanos();
         this.address = address;
         this.channels = address.connect();
     }
@@ -92,6 +106,38 @@ public final class EtcdClient implements AutoCloseable {
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
     }
 
+    /// Calls Lattice's own `Inspect` service.
+    public <T> T inspect(Function<InspectGrpc.InspectBlockingStub, T> request)
+            throws IOException, InterruptedException {
+        return call(channel ->
+                request.apply(
+                        InspectGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    }
+
+    /// Makes a call on the current endpoint, which need not have a leader. It is repeated only if the
+    /// endpoint has refused its token. The request sets its own deadline.
+    public <T> T once(Function<Channel, T> request) throws EtcdException {
+        ManagedChannel channel = channels.get(current);
+        channel.resetConnectBackoff();
+        for (boolean repeated = false; ; repeated = true) {
+            try {
+                return request.apply(authorized(channel, false));
+            } catch (StatusRuntimeException e) {
+                if (repeated || !needsLogin(e)) {
+                    throw failure(e.getStatus(), e);
+                }
+                token = null;
+            }
+        }
+    }
+
+    private boolean needsLogin(StatusRuntimeException failure) {
+        return is(failure, Refusal.INVALID_TOKEN)
+                || is(failure, Refusal.OLD_AUTH_REVISION)
+                || ("".equals(token) && is(failure, Refusal.USER_EMPTY));
+    }
+
     /// Opens a watch stream. If it breaks, call [#leave()] to open the next one on another
     /// endpoint.
     public BlockingClientCall<WatchRequest, WatchResponse> watch()
@@ -103,6 +149,14 @@ public final class EtcdClient implements AutoCloseable {
     public BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> keepAlive()
             throws IOException, InterruptedException {
         return call(channel -> LeaseGrpc.newBlockingV2Stub(channel).leaseKeepAlive());
+    }
+
+    /// Returns the status of the current endpoint.
+    public StatusResponse status() throws IOException, InterruptedException {
+        return call(channel ->
+                MaintenanceGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                        .status(StatusRequest.getDefaultInstance()));
     }
 
     /// Returns the cluster's current revision.
@@ -122,13 +176,13 @@ public final class EtcdClient implements AutoCloseable {
         while (true) {
             int tried = current;
             try {
-                T answer = request.apply(authorized(channels.get(tried)));
+                T answer = request.apply(authorized(channels.get(tried), true));
                 reached = true;
                 return answer;
             } catch (StatusRuntimeException e) {
-                long patience = reached ? PATIENCE_NANOS : FIRST_PATIENCE_NANOS;
-                boolean needsLogin = "".equals(token) && is(e, Refusal.USER_EMPTY);
-                if (!(needsLogin || mayPass(e.getStatus()))
+                long patience =
+                        reached ? patienceNanos : Math.min(patienceNanos, FIRST_PATIENCE_NANOS);
+                if (!(needsLogin(e) || mayPass(e.getStatus()))
                         || System.nanoTime() - began >= patience) {
                     throw failure(e.getStatus(), e);
                 }
@@ -150,7 +204,7 @@ public final class EtcdClient implements AutoCloseable {
         channels.get(current).resetConnectBackoff();
     }
 
-    private Channel authorized(ManagedChannel channel) {
+    private Channel authorized(ManagedChannel channel, boolean withLeader) {
         Metadata headers = new Metadata();
         String tenant = address.tenant();
         if (tenant != null) {
@@ -165,7 +219,9 @@ public final class EtcdClient implements AutoCloseable {
         if (held != null && !held.isEmpty()) {
             headers.put(TOKEN, held);
         }
-        headers.put(WITH_LEADER, "true");
+        if (withLeader) {
+            headers.put(WITH_LEADER, "true");
+        }
         return ClientInterceptors.intercept(
                 channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }

@@ -3,6 +3,7 @@ package io.lattice.server.client;
 import io.grpc.Status;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
+import java.net.ConnectException;
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when a cluster rejects a request, or when none of its endpoints
@@ -48,5 +49,28 @@ public final class EtcdException extends IOException {
     /// Returns whether the same request may succeed later.
     public boolean isTransient() {
         return EtcdClient.mayPass(status);
+    }
+
+    /// Returns this failure in the words for a user of one of Lattice's own commands.
+    public IOException explained() {
+        if (hasCode(Status.Code.UNIMPLEMENTED)) {
+            return new IOException(
+                    "found an etcd or an older Lattice at the endpoints; allowed a Lattice that has this command",
+                    this);
+        }
+        return isTransient() ? this : new IOException(reason(), this);
+    }
+
+    /// Returns the cause in a few words, for a list of endpoints.
+    public String brief() {
+        Throwable below = status.getCause();
+        return switch (status.getCode()) {
+            case UNIMPLEMENTED -> "it is an etcd or an older Lattice";
+            case DEADLINE_EXCEEDED -> "no response in time";
+            default ->
+                    below instanceof ConnectException
+                            ? "the connection has failed"
+                            : reason() + (below == null ? "" : " (" + below.getMessage() + ")");
+        };
     }
 }

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/// Reads Lattice's version from the properties file that the build generates.
+/// Reads versions from the properties file that the build generates.
 public final class BuildVersion {
     private static final String RESOURCE = "/io/lattice/server/cli/build.properties";
 
@@ -13,13 +13,22 @@ public final class BuildVersion {
 
     /// Returns Lattice's version, such as `0.1.0`.
     public static String lattice() {
+        return property("version");
+    }
+
+    /// Returns the version of a library whose resources are found by it.
+    public static String of(String library) {
+        return property(library + ".version");
+    }
+
+    private static String property(String name) {
         try (InputStream in = BuildVersion.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {
                 throw new IllegalStateException("the build left out " + RESOURCE);
             }
             Properties build = new Properties();
             build.load(in);
-            return build.getProperty("version", "");
+            return build.getProperty(name, "");
         } catch (IOException e) {
             throw new UncheckedIOException("the version can't be read", e);
         }

@@ -6,6 +6,7 @@ import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.backup.undo.Undo;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
@@ -24,8 +25,6 @@ import picocli.CommandLine.Spec;
 /// The options that say where a backup is and how to read it. They default to a node's
 /// configuration file, if one is named.
 final class BackupSource {
-
-    private static final String WORK_DIRECTORY = "/var/tmp";
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec = CommandSpec.create();
@@ -91,7 +90,7 @@ final class BackupSource {
             paramLabel = "DIR",
             description =
                     "Where temporary copies of the data go (default: TMPDIR, or "
-                            + WORK_DIRECTORY
+                            + Undo.WORK_DIRECTORY
                             + ").")
     private @Nullable Path workDirectory;
 
@@ -110,10 +109,7 @@ final class BackupSource {
     }
 
     Path workDirectory(Map<String, String> environment) {
-        String variable = environment.getOrDefault("TMPDIR", "");
-        return workDirectory != null
-                ? workDirectory
-                : Path.of(variable.isEmpty() ? WORK_DIRECTORY : variable);
+        return workDirectory != null ? workDirectory : Undo.workDirectory(environment);
     }
 
     /// Returns the settings of the configuration file, or null if none is named.

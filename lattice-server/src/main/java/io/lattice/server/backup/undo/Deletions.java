@@ -5,6 +5,7 @@ import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.terminal.KeyText;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.io.PrintWriter;

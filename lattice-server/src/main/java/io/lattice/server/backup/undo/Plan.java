@@ -1,7 +1,10 @@
 package io.lattice.server.backup.undo;
 
+import io.lattice.proto.console.UndoPlanView;
+import io.lattice.proto.console.UndoResult;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
+import io.lattice.server.terminal.KeyText;
 import io.lattice.server.terminal.Progress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -54,38 +57,50 @@ public final class Plan implements AutoCloseable {
         }
     }
 
-    /// Prints how many keys of each kind there are, and the first of them.
-    public void summarize(PrintWriter out) throws IOException, InterruptedException {
+    /// Returns how many keys of each kind there are, and the first of them.
+    public UndoPlanView summary() throws IOException, InterruptedException {
+        UndoPlanView.Builder summary =
+                UndoPlanView.newBuilder().setTitle(title).setWrites(writes());
         Map<Verdict, List<String>> examples = new EnumMap<>(Verdict.class);
-        boolean deletesObjects = false;
         Sequence<KeyStep> all = steps.read(_ -> true);
         for (KeyStep step = all.next(); step != null; step = all.next()) {
             List<String> keys = examples.computeIfAbsent(step.verdict(), _ -> new ArrayList<>());
             if (keys.size() < EXAMPLES_MAX && step.verdict() != Verdict.ALREADY_BACK) {
                 keys.add(KeyText.of(step.key()));
             }
-            deletesObjects |=
-                    step.verdict() == Verdict.DELETE && KubernetesKeys.isObject(step.key());
-        }
-        out.println("lattice: " + title);
-        examples.forEach((verdict, keys) -> {
-            long count = steps.count(verdict::equals);
-            out.println("  %s: %d".formatted(verdict.description(), count));
-            keys.forEach(key -> out.println("      " + key));
-            if (!keys.isEmpty() && count > keys.size()) {
-                out.println("      and %d more".formatted(count - keys.size()));
+            if (step.verdict() == Verdict.DELETE && KubernetesKeys.isObject(step.key())) {
+                summary.setWarning(
+                        "this deletes objects of Kubernetes without running their finalizers, so volumes and load balancers may be left behind");
             }
-        });
-        if (examples.isEmpty()) {
+        }
+        examples.forEach((verdict, keys) ->
+                summary.addPartsBuilder()
+                        .setDescription(verdict.description())
+                        .setKeys(steps.count(verdict::equals))
+                        .addAllExamples(keys));
+        return summary.build();
+    }
+
+    /// Prints the [#summary].
+    public void summarize(PrintWriter out) throws IOException, InterruptedException {
+        UndoPlanView summary = summary();
+        out.println("lattice: " + title);
+        for (UndoPlanView.Part part : summary.getPartsList()) {
+            out.println("  %s: %d".formatted(part.getDescription(), part.getKeys()));
+            part.getExamplesList().forEach(key -> out.println("      " + key));
+            if (part.getExamplesCount() > 0 && part.getKeys() > part.getExamplesCount()) {
+                out.println(
+                        "      and %d more".formatted(part.getKeys() - part.getExamplesCount()));
+            }
+        }
+        if (summary.getPartsCount() == 0) {
             out.println("  no key is concerned");
         }
         if (writes() > 0) {
             out.println("lattice: if this undo is interrupted, run it again with " + option);
         }
-        if (deletesObjects) {
-            out.println(
-                    "lattice: warning: this deletes objects of Kubernetes without running their"
-                            + " finalizers, so volumes and load balancers may be left behind");
+        if (!summary.getWarning().isEmpty()) {
+            out.println("lattice: warning: " + summary.getWarning());
         }
     }
 
@@ -116,6 +131,14 @@ public final class Plan implements AutoCloseable {
                                 total(Verdict.ALREADY_BACK::equals),
                                 total(Verdict::isMiss) + total(Verdict.HEARTBEAT::equals)));
         return total(Verdict::isMiss) == 0;
+    }
+
+    /// Returns what [#write] has done.
+    public UndoResult result() {
+        return UndoResult.newBuilder()
+                .setWritten(result.count(Verdict::isWrite))
+                .setMissed(total(Verdict::isMiss))
+                .build();
     }
 
     private long total(Predicate<Verdict> wanted) {

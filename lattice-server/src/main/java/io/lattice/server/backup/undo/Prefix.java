@@ -2,6 +2,7 @@ package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.terminal.KeyText;
 
 /// The keys that begin with a text. The empty text stands for all keys.
 public record Prefix(String text) {

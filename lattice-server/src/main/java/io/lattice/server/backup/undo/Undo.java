@@ -16,12 +16,16 @@ import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the plan of an undo. Old values come from the cluster's history. If that is compacted,
 /// before or during the planning, they come from the backup.
 public final class Undo {
+    /// The directory for temporary files, unless `TMPDIR` names another.
+    public static final String WORK_DIRECTORY = "/var/tmp";
+
     private final EtcdClient cluster;
     private final Prefix prefix;
     private final Path workDirectory;
@@ -41,6 +45,12 @@ public final class Undo {
         this.prefix = prefix;
         this.workDirectory = workDirectory;
         this.progress = progress;
+    }
+
+    /// Returns the directory for temporary files, unless the user names another.
+    public static Path workDirectory(Map<String, String> environment) {
+        String variable = environment.getOrDefault("TMPDIR", "");
+        return Path.of(variable.isEmpty() ? WORK_DIRECTORY : variable);
     }
 
     /// Returns the plan for a goal, and changes nothing in the cluster.

@@ -1,16 +1,16 @@
-package io.lattice.server.backup.undo;
+package io.lattice.server.terminal;
 
 import com.google.protobuf.ByteString;
 import io.lattice.gateway.audit.VisibleText;
 import java.util.HexFormat;
 
 /// Prints a key as one line that cannot act on a terminal or pose as another key.
-final class KeyText {
+public final class KeyText {
     private KeyText() {}
 
     /// Doubles backslashes. Unless the key is visible text, it also writes each byte outside
     /// printable ASCII as `\xNN`.
-    static String of(ByteString key) {
+    public static String of(ByteString key) {
         String decoded = key.toStringUtf8();
         if (key.isValidUtf8() && decoded.codePoints().noneMatch(VisibleText::isHidden)) {
             return decoded.replace("\\", "\\\\");

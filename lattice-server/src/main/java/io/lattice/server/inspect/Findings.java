@@ -1,0 +1,294 @@
+package io.lattice.server.inspect;
+
+import io.grpc.Status;
+import io.lattice.cp.cache.CacheState;
+import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.console.ClusterViewOrBuilder;
+import io.lattice.proto.console.Finding;
+import io.lattice.proto.console.NodeView;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.inspect.BackupReport;
+import io.lattice.proto.inspect.GroupReport;
+import io.lattice.proto.inspect.MemberReport;
+import io.lattice.proto.inspect.NodeReport;
+import io.lattice.proto.inspect.TenantReport;
+import io.lattice.server.client.EtcdException;
+import io.lattice.server.terminal.Table;
+import io.lattice.server.time.Durations;
+import io.lattice.statemachine.txn.Refusal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/// Judges the view of a cluster: what is wrong, and what to do about it. A problem means that
+/// clients are affected, or that the cluster has lost some of its protection.
+final class Findings {
+    private static final long LAG_ENTRIES_MAX = 5_000;
+    private static final double QUOTA_SHARE_MAX = 0.8;
+    private static final double FREE_DISK_SHARE_MIN = 0.1;
+    private static final int BACKUP_INTERVALS_MAX = 6;
+    private static final long BACKUP_LAG_SECONDS_MIN = 60;
+
+    private final ClusterViewOrBuilder view;
+    private final List<Finding> findings = new ArrayList<>();
+    private final Set<String> down = new TreeSet<>();
+
+    private Findings(ClusterViewOrBuilder view) {
+        this.view = view;
+        view.getNodesList().stream()
+                .filter(node -> node.getState() == NodeView.State.DOWN)
+                .forEach(node -> down.add(node.getName()));
+    }
+
+    /// Returns the findings, the most serious first.
+    static List<Finding> of(ClusterViewOrBuilder view, List<Nodes.Answer<NodeReport>> answers) {
+        Findings found = new Findings(view);
+        if (view.getNodesCount() == 0) {
+            found.explainSilence(answers);
+        }
+        view.getGroupsList().forEach(found::checkLeader);
+        view.getTenantsList().forEach(found::checkAlarms);
+        view.getNodesList().forEach(found::checkNode);
+        answers.forEach(found::checkAnswer);
+        view.getTenantsList().forEach(found::checkBackup);
+        found.checkVersions();
+        return found.findings.stream()
+                .distinct()
+                .sorted(Comparator.comparing(finding -> !finding.getProblem()))
+                .toList();
+    }
+
+    private void problem(String text, String advice) {
+        findings.add(Finding.newBuilder().setProblem(true).setText(text).setAdvice(advice).build());
+    }
+
+    private void warning(String text, String advice) {
+        findings.add(Finding.newBuilder().setText(text).setAdvice(advice).build());
+    }
+
+    private void explainSilence(List<Nodes.Answer<NodeReport>> answers) {
+        // Only a running node fails a call in etcd's words.
+        List<String> refusals =
+                answers.stream()
+                        .map(Nodes.Answer::failure)
+                        .filter(Objects::nonNull)
+                        .map(EtcdException::reason)
+                        .filter(reason -> reason.startsWith("etcdserver: "))
+                        .toList();
+        if (refusals.isEmpty()) {
+            problem(
+                    "No endpoint responds.",
+                    "Check --endpoints and the certificates. A node that has started without a majority opens its port only once it finds one.");
+        } else if (refusals.stream().anyMatch(reason -> reason.contains("too many requests"))) {
+            problem(
+                    "The tenant has used up its rate quota.",
+                    "A certificate's user needs no login, and gets the status nevertheless.");
+        } else {
+            problem(
+                    "A node runs, but cannot log the user in. The tenant's group seems to have no leader.",
+                    "Start the nodes that are down. A certificate's user needs no login, and gets the whole status.");
+        }
+    }
+
+    private static List<String> voters(GroupReport group) {
+        return group.getMembersList().stream()
+                .filter(member -> !member.getListener())
+                .map(MemberReport::getNode)
+                .sorted()
+                .toList();
+    }
+
+    /// Returns how many more voters may fail before a group has no majority.
+    private long spareVoters(GroupReport group) {
+        List<String> voters = voters(group);
+        return voters.stream().filter(voter -> !down.contains(voter)).count()
+                - (voters.size() / 2 + 1);
+    }
+
+    private void checkLeader(GroupReport group) {
+        String missing =
+                voters(group).stream().filter(down::contains).collect(Collectors.joining(" and "));
+        if (group.getConfirmed()) {
+            if (group.getDurability().equals("sync") && !missing.isEmpty()) {
+                problem(
+                        "Writes to group %s fail, because its durability is sync and needs %s."
+                                .formatted(group.getName(), missing),
+                        "Start %s.".formatted(missing));
+            }
+        } else if (spareVoters(group) < 0) {
+            problem(
+                    "Group %s has no leader, because it has no majority without %s."
+                            .formatted(group.getName(), missing),
+                    "Start %s. If a majority has lost its data, follow docs/lost-majority.md."
+                            .formatted(missing));
+        } else {
+            problem(
+                    "Group %s has no leader, although a majority of its voters runs."
+                            .formatted(group.getName()),
+                    "An election takes a few seconds. If this lasts, check that the nodes reach each other's Raft ports.");
+        }
+    }
+
+    private void checkAlarms(TenantReport tenant) {
+        if (tenant.getAlarmsList().contains(AlarmType.CORRUPT.name())) {
+            problem(
+                    "Tenant %s has the alarm CORRUPT, and its writes are refused."
+                            .formatted(tenant.getName()),
+                    "`etcdctl alarm list` names the member. Follow docs/troubleshooting.md.");
+        }
+        if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
+            problem(
+                    "Tenant %s is full, and its writes are refused.".formatted(tenant.getName()),
+                    "`lattice du` shows what fills it. Follow docs/free-space.md.");
+        } else if (tenant.getQuotaBytes() > 0
+                && tenant.getStoredBytes() > QUOTA_SHARE_MAX * (double) tenant.getQuotaBytes()) {
+            warning(
+                    "Tenant %s uses %s of its quota of %s."
+                            .formatted(
+                                    tenant.getName(),
+                                    Table.bytes(tenant.getStoredBytes()),
+                                    Table.bytes(tenant.getQuotaBytes())),
+                    "`lattice du` shows what fills it. Compact its history, or raise the quota.");
+        }
+    }
+
+    private void checkNode(NodeView node) {
+        String name = node.getName();
+        if (down.contains(name)) {
+            String atRisk =
+                    view.getGroupsList().stream()
+                            .filter(group ->
+                                    voters(group).contains(name) && spareVoters(group) == 0)
+                            .map(GroupReport::getName)
+                            .collect(Collectors.joining(" and "));
+            problem(
+                    "Node %s %s.%s"
+                            .formatted(
+                                    name,
+                                    node.getSilentSeconds() == 0
+                                            ? "does not respond"
+                                            : "has not responded for "
+                                                    + Durations.format(
+                                                            Duration.ofSeconds(
+                                                                    node.getSilentSeconds())),
+                                    atRisk.isEmpty()
+                                            ? ""
+                                            : " One more failure stops group " + atRisk + "."),
+                    "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
+        } else if (node.getState() == NodeView.State.HEARD) {
+            warning(
+                    "Node %s runs, but has sent no report. A group without any report is not checked."
+                            .formatted(name),
+                    "Add an address at which you reach it to --endpoints.");
+        } else if (node.getLagEntries() > LAG_ENTRIES_MAX) {
+            warning(
+                    "Node %s is %s log entries behind."
+                            .formatted(name, Table.count(node.getLagEntries())),
+                    "It may be catching up. If the number does not fall, check its disk and its network.");
+        }
+        if (node.getFreeBytes() < FREE_DISK_SHARE_MIN * (double) node.getDiskBytes()) {
+            warning(
+                    "Node %s has only %s of free disk space."
+                            .formatted(name, Table.bytes(node.getFreeBytes())),
+                    "Free some space. A node stops when its disk is full.");
+        }
+    }
+
+    private void checkAnswer(Nodes.Answer<NodeReport> answer) {
+        if (answer.value() != null) {
+            checkReport(answer.value());
+            return;
+        }
+        EtcdException failure = answer.failure();
+        if (!answer.given() || failure == null || down.contains(answer.node())) {
+            return;
+        }
+        String text = "There is no report from %s.".formatted(answer.describe());
+        if (failure.hasCode(Status.Code.UNIMPLEMENTED)) {
+            warning(text, "Finish the upgrade.");
+        } else if (failure.is(Refusal.NOT_FOR_LEARNER)) {
+            warning(
+                    text,
+                    "A learner cannot log users in. Promote it, or leave it out of --endpoints.");
+        } else {
+            problem(text, "Check that the node runs, and that clients reach this address.");
+        }
+    }
+
+    private void checkReport(NodeReport report) {
+        String node = report.getNode();
+        for (GroupReport own : report.getGroupsList()) {
+            if (!own.getConfirmed()
+                    && view.getGroupsList().stream()
+                            .anyMatch(group ->
+                                    group.getName().equals(own.getName())
+                                            && group.getConfirmed())) {
+                problem(
+                        "Node %s runs, but cannot serve linearizable reads of group %s."
+                                .formatted(node, own.getName()),
+                        "It may be catching up. If this lasts, check that it reaches the other nodes' Raft ports.");
+            }
+        }
+        String state = report.getManifestState();
+        if (state.equals(CacheState.STALE.toString())
+                || state.equals(CacheState.EXPIRED.toString())) {
+            problem(
+                    "Node %s refuses linearizable reads, because it has lost the control plane."
+                            .formatted(node),
+                    "Bring the control plane back. See docs/control-plane.md.");
+        } else if (state.equals(CacheState.CACHED.toString())) {
+            warning(
+                    "Node %s does not reach the control plane.".formatted(node),
+                    "Bring it back before the grace period ends. See docs/control-plane.md.");
+        }
+        if (report.getManifestRefused()) {
+            warning(
+                    "Node %s has refused the control plane's manifest, and uses an earlier one."
+                            .formatted(node),
+                    "Its log names the errors.");
+        }
+    }
+
+    private void checkBackup(TenantReport tenant) {
+        BackupReport backup = tenant.getBackup();
+        String advice = "`lattice backup status` shows the details.";
+        if (backup.getState() == TenantBackup.State.FAILING) {
+            problem("The backup of tenant %s fails.".formatted(tenant.getName()), advice);
+        } else if (backup.getLagSeconds()
+                > Math.max(
+                        BACKUP_LAG_SECONDS_MIN,
+                        BACKUP_INTERVALS_MAX * backup.getIntervalSeconds())) {
+            problem(
+                    "The backup of tenant %s is %s behind."
+                            .formatted(
+                                    tenant.getName(),
+                                    Durations.format(Duration.ofSeconds(backup.getLagSeconds()))),
+                    advice);
+        } else if (backup.getState() == TenantBackup.State.NO_BASE) {
+            warning(
+                    "Tenant %s cannot be restored until its backup has a base."
+                            .formatted(tenant.getName()),
+                    advice);
+        }
+    }
+
+    private void checkVersions() {
+        List<String> versions =
+                view.getNodesList().stream()
+                        .map(NodeView::getVersion)
+                        .filter(version -> !version.isEmpty())
+                        .distinct()
+                        .sorted()
+                        .toList();
+        if (versions.size() > 1) {
+            warning(
+                    "The nodes run different versions: %s.".formatted(String.join(", ", versions)),
+                    "Finish the upgrade.");
+        }
+    }
+}

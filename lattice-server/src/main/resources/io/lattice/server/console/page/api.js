@@ -1,0 +1,48 @@
+// Calls the console's server. Its messages are those of console.proto and inspect.proto, so fields with a default
+// value are absent, 64-bit numbers are strings, and keys are base64.
+
+const TOKEN = "lattice-token";
+
+/** Takes the token out of the link, so that it stays out of bookmarks and screenshots. */
+export function takeToken() {
+  const given = /^#token=([0-9a-f]+)$/.exec(location.hash);
+  if (given) {
+    localStorage.setItem(TOKEN, given[1]);
+    history.replaceState(null, "", "#/");
+  }
+  return Boolean(given);
+}
+
+async function* lines(body) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    const pieces = part.value.split("\n");
+    pieces[0] = rest + pieces[0];
+    rest = pieces.pop();
+    yield* pieces;
+  }
+}
+
+/** Makes a call and returns its last message. The others, which report progress, go to `onMessage`. */
+export async function call(name, request = {}, { signal, onMessage } = {}) {
+  let last;
+  try {
+    const response = await fetch(`/api/${name}`, {
+      method: "POST",
+      headers: { "X-Lattice-Token": localStorage.getItem(TOKEN) ?? "" },
+      body: JSON.stringify(request),
+      signal,
+    });
+    for await (const line of lines(response.body)) {
+      last = JSON.parse(line);
+      onMessage?.(last);
+    }
+  } catch (cause) {
+    throw new Error("the console's process does not respond; start it again", { cause });
+  }
+  if (!last || last.error) {
+    throw new Error(last?.error ?? "the console has sent no response");
+  }
+  return last;
+}

@@ -1,0 +1,59 @@
+// Keys need not be UTF-8. The page holds a key as a string with one character for each byte.
+
+const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+
+export const fromWire = (base64) => atob(base64 ?? "");
+
+export const toWire = (bytes) => btoa(bytes);
+
+export const toArray = (bytes) => Uint8Array.from(bytes, (byte) => byte.charCodeAt(0));
+
+export const fromText = (text) => Array.from(new TextEncoder().encode(text), (b) => String.fromCharCode(b)).join("");
+
+const hex = (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0");
+
+/** Returns the text of some bytes, or null if they are not UTF-8. */
+export function toText(bytes) {
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(toArray(bytes));
+  return fromText(text) === bytes ? text : null;
+}
+
+/** Escapes the characters with which a name could pose as another. */
+export const visible = (text) => text.replace(HIDDEN, (c) => `\\u{${c.codePointAt(0).toString(16)}}`);
+
+function plainText(bytes) {
+  const text = toText(bytes);
+  return text !== null && visible(text) === text ? text : null;
+}
+
+/** Returns a key as the commands print it. A very long key is cut. */
+export function shown(bytes) {
+  const doubled = bytes.replaceAll("\\", "\\\\");
+  const text = plainText(doubled) ?? doubled.replace(/[^ -~]/g, (byte) => `\\x${hex(byte)}`);
+  return text.length > 1000 ? `${text.slice(0, 1000)}…` : text;
+}
+
+/** Returns a key as the argument of a command. */
+export function argument(bytes) {
+  const text = plainText(bytes);
+  if (text === null || text.startsWith("-") || text.startsWith("@")) {
+    return `--hex ${Array.from(bytes, hex).join("")}`;
+  }
+  return /^[\w/.:=+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+export const toUrl = (bytes) => bytes.replace(/[^\w/.:~-]/g, (byte) => `%${hex(byte)}`);
+
+export const fromUrl = (text) =>
+  text.replace(/%([0-9a-f]{2})|[^ -~]+/gi, (all, digits) =>
+    digits ? String.fromCharCode(Number.parseInt(digits, 16)) : fromText(all),
+  );
+
+/** Returns the folders that hold a key, outermost first. */
+export function foldersOf(key) {
+  const folders = [];
+  for (let at = key.indexOf("/", 1); at >= 0 && folders.length < 32; at = key.indexOf("/", at + 1)) {
+    folders.push(key.slice(0, at + 1));
+  }
+  return folders;
+}

@@ -1,0 +1,80 @@
+import { call } from "/api.js";
+import { fromWire, shown } from "/bytes.js";
+import { count, duration, keyCount, leaseId, number } from "/format.js";
+import { useLoad } from "/hooks.js";
+import { Bar, Card, KeyLink, Page, Table } from "/parts/frame.js";
+import { Empty, Loaded } from "/parts/states.js";
+import { link } from "/route.js";
+import { html } from "/vendor/preact.js";
+
+const PAGE_LEASES = 200;
+
+function TimeLeft({ lease }) {
+  const share = number(lease.remaining_seconds) / number(lease.ttl_seconds);
+  return html`<${Bar} share=${share} tone=${share < 0.2 ? "warn" : "good"} /> ${duration(lease.remaining_seconds)}`;
+}
+
+function Standing({ claim }) {
+  const holds = !claim.ahead?.keys && !claim.ahead?.at_least;
+  return html`<span class="badge ${holds ? "good" : ""}">${holds ? "holds it" : `waits behind ${keyCount(claim.ahead)}`}</span>`;
+}
+
+const CLAIMS = [
+  {
+    title: "Lock or election",
+    kind: "wide",
+    cell: (claim) =>
+      html`<a class="key" href=${link("keys", { key: fromWire(claim.key) })}>${shown(fromWire(claim.name))}</a>`,
+  },
+  { title: "Lease", cell: (claim) => html`<code>${leaseId(claim.lease.id)}</code>` },
+  { title: "Standing", cell: (claim) => html`<${Standing} claim=${claim} />` },
+  { title: "Claims", kind: "number", cell: (claim) => keyCount(claim.claims) },
+  { title: "Time left", cell: (claim) => html`<${TimeLeft} lease=${claim.lease} />` },
+];
+
+const LEASES = [
+  { title: "Lease", cell: (lease) => html`<code>${leaseId(lease.id)}</code>` },
+  { title: "TTL", kind: "number", cell: (lease) => duration(lease.ttl_seconds) },
+  { title: "Time left", cell: (lease) => html`<${TimeLeft} lease=${lease} />` },
+  { title: "Keys", kind: "number", cell: (lease) => keyCount(lease.count) },
+  {
+    title: "First keys",
+    kind: "wide",
+    cell: (lease) => lease.keys?.map((key) => html`<div><${KeyLink} name=${fromWire(key)} /></div>`),
+  },
+];
+
+function claimsOf(leases) {
+  const claims = leases.flatMap((lease) =>
+    (lease.locks ?? []).map((claim) => ({ ...claim, name: claim.name ?? "", lease })),
+  );
+  return claims.sort(
+    (a, b) => fromWire(a.name).localeCompare(fromWire(b.name)) || number(a.ahead?.keys) - number(b.ahead?.keys),
+  );
+}
+
+export function Leases({ params: { from } }) {
+  const request = { limit: PAGE_LEASES, from: from && { revision: from } };
+  const result = useLoad((signal) => call("leases", request, { signal }), [from], 2000);
+  const content = ({ leases = [], total, next }) => {
+    const claims = claimsOf(leases);
+    const table = html`<${Table} label="Leases" columns=${LEASES} rows=${leases} />`;
+    return html`
+      ${claims.length > 0 && html`<${Card} title="Locks and elections" aside="Of the leases below"><${Table} label="Locks" columns=${CLAIMS} rows=${claims} /><//>`}
+      <${Card} title="Leases" aside="${count(leases.length)} of ${count(total)}">
+        ${leases.length ? table : html`<${Empty} title="No leases">A lease deletes its keys unless its client keeps renewing it.<//>`}
+        ${
+          (from || next) &&
+          html`
+            <footer>
+              ${from && html`<a href=${link("leases")}>First page</a>`}
+              ${next && html`<a href=${link("leases", { from: next.revision })}>Next page</a>`}
+            </footer>`
+        }
+      <//>`;
+  };
+  return html`
+    <${Page} title="Leases" about="What ends when its client stops, and who holds which lock." command="etcdctl lease list">
+      <${Loaded} result=${result}>${content}<//>
+    <//>`;
+}

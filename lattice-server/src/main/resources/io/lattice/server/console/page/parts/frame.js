@@ -1,0 +1,102 @@
+// The parts that all pages are made of.
+
+import { fromText, shown, toText } from "/bytes.js";
+import { link } from "/route.js";
+import { html, useEffect, useRef, useState } from "/vendor/preact.js";
+
+function Command({ text }) {
+  const [copied, setCopied] = useState("");
+  const copy = () => navigator.clipboard.writeText(text).then(() => setCopied(text));
+  return html`
+    <footer class="command">
+      <span>In a terminal</span><code>${text}</code>
+      <button type="button" class="link" onClick=${copy}>${copied === text ? "Copied" : "Copy"}</button>
+    </footer>`;
+}
+
+/** A page with its heading, its tools, and the command that shows the same. */
+export function Page({ title, about, tools, command, children }) {
+  return html`
+    <div class="heading">
+      <div><h1>${title}</h1><p>${about}</p></div>
+      <div class="tools">${tools}</div>
+    </div>
+    <div class="stack">${children}</div>
+    ${command && html`<${Command} text=${command} />`}`;
+}
+
+export function Card({ title, aside, children }) {
+  return html`
+    <section class="card">
+      ${title && html`<header><h2>${title}</h2><span class="aside">${aside}</span></header>`} ${children}
+    </section>`;
+}
+
+/** Shows pairs of a label and a figure. */
+export function Figures({ items }) {
+  return html`<dl class="figures">${items.map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>`;
+}
+
+/** A column has a `title` and a function `cell`, and may have the `kind` "number" or "wide". */
+export function Table({ label, columns, rows }) {
+  return html`
+    <div class="scroll" tabindex="0" role="region" aria-label=${label}>
+      <table>
+        <thead><tr>${columns.map(({ title, kind }) => html`<th scope="col" class=${kind}>${title}</th>`)}</tr></thead>
+        <tbody>
+          ${rows.map((row) => html`<tr>${columns.map(({ cell, kind }) => html`<td class=${kind}>${cell(row)}</td>`)}</tr>`)}
+        </tbody>
+      </table>
+    </div>`;
+}
+
+/** A bar that is filled to a share between 0 and 1. */
+export function Bar({ share, tone = "" }) {
+  return html`<span class="bar ${tone}"><span style=${{ width: `${Math.min(100, 100 * (share || 0))}%` }} /></span>`;
+}
+
+export function KeyLink({ name, at }) {
+  return html`<a class="key" href=${link("keys", { key: name, at })}>${shown(name)}</a>`;
+}
+
+/** A text field that applies its bytes on Enter. */
+export function Filter({ label, value = "", onApply }) {
+  const given = toText(value) ?? shown(value);
+  const [text, setText] = useState(given);
+  useEffect(() => setText(given), [given]);
+  const submit = (event) => {
+    event.preventDefault();
+    onApply(fromText(text));
+  };
+  const input = (event) => {
+    setText(event.target.value);
+    if (event.target.value === "") {
+      onApply("");
+    }
+  };
+  return html`
+    <form onSubmit=${submit}>
+      <input type="search" aria-label=${label} placeholder=${label} value=${text} onInput=${input} spellcheck=${false} />
+    </form>`;
+}
+
+/** A modal dialog with a button that confirms, unless `confirm` is absent. */
+export function Dialog({ title, confirm, danger, busy, onConfirm, onClose, children }) {
+  const dialog = useRef();
+  useEffect(() => dialog.current.showModal(), []);
+  const submit = (event) => {
+    event.preventDefault();
+    onConfirm();
+  };
+  return html`
+    <dialog ref=${dialog} onClose=${onClose} aria-label=${title}>
+      <form class="stack" onSubmit=${submit}>
+        <h2>${title}</h2>
+        ${children}
+        <div class="buttons">
+          <button type="button" onClick=${() => dialog.current.close()}>${confirm ? "Cancel" : "Close"}</button>
+          ${confirm && html`<button type="submit" class=${danger ? "danger" : "primary"} disabled=${busy}>${confirm}</button>`}
+        </div>
+      </form>
+    </dialog>`;
+}

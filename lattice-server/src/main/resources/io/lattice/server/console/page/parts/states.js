@@ -1,0 +1,56 @@
+// What a view shows while it has no data: loading, empty and failed.
+
+import { duration, sentence } from "/format.js";
+import { Icon } from "/parts/icon.js";
+import { html } from "/vendor/preact.js";
+
+export function Loading({ children = "Loading…" }) {
+  return html`<p class="state" role="status"><span class="spinner" />${children}</p>`;
+}
+
+export function Empty({ title, children }) {
+  return html`<div class="state empty"><strong>${title}</strong><span>${children}</span></div>`;
+}
+
+export function Notice({ tone = "", children }) {
+  return html`
+    <div class="notice ${tone}" role=${tone === "bad" ? "alert" : "status"}>
+      <${Icon} name=${tone === "good" ? "good" : "alert"} /><div>${children}</div>
+    </div>`;
+}
+
+const EXPLAINED = [
+  [
+    /permission denied/,
+    "This user may not see or do that. Keys need a permission for their whole prefix, and the other pages need the role root.",
+  ],
+  [/revision has been compacted/, "That revision has been compacted. Choose a newer one, or reload to see the latest."],
+  [/future revision/, "That revision does not exist yet."],
+];
+
+export function Failure({ error, retry, children }) {
+  if (!error) {
+    return null;
+  }
+  const text = EXPLAINED.find(([pattern]) => pattern.test(error.message))?.[1] ?? sentence(error.message);
+  return html`
+    <${Notice} tone="bad">
+      ${text} ${children} ${retry && html`<button type="button" class="link" onClick=${retry}>Try again</button>`}
+    <//>`;
+}
+
+/** Shows a result of useLoad through `children`, which is a function. Data that is out of date is greyed. */
+export function Loaded({ result, loading, children }) {
+  const { data, error, at, reload } = result;
+  if (!data) {
+    return error ? html`<${Failure} error=${error} retry=${reload} />` : (loading ?? html`<${Loading} />`);
+  }
+  return html`
+    <${Failure} error=${error} retry=${reload}>What you see is ${duration((Date.now() - at) / 1000)} old.<//>
+    <div class="stack ${error ? "stale" : ""}">${children(data)}</div>`;
+}
+
+/** Names the nodes whose figures a view lacks. */
+export function Missing({ nodes }) {
+  return nodes && html`<${Notice} tone="warn">These nodes are not included: ${nodes.join("; ")}.<//>`;
+}
