@@ -1,0 +1,359 @@
+package io.lattice.it.inspect;
+
+import static io.lattice.it.GrownCluster.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.watch.WatchRecorder;
+import io.lattice.proto.etcdserverpb.WatchCreateRequest;
+import io.lattice.proto.mvccpb.KeyValue;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.openqa.selenium.Keys;
+
+/// Chromium walks through the console against three nodes. The screenshots of all pages go to `target/screenshots`.
+@Tag("faults")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ConsoleTest {
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    private static final Path SCREENSHOTS = Path.of("target/screenshots").toAbsolutePath();
+
+    private static TestCluster cluster;
+    private static SampleData data;
+    private static ConsoleProcess console;
+    private static Browser browser;
+
+    @BeforeAll
+    static void start() throws IOException {
+        cluster =
+                CLUSTERS.plain(
+                        "console",
+                        new LatticeKind(
+                                SampleData.PATIENT_NODES
+                                        + "[backup]\nto = \"%s\"\n"
+                                                .formatted(CLUSTERS.directory("backup"))),
+                        3);
+        data = new SampleData(cluster.client(1));
+        data.fill();
+        console =
+                ConsoleProcess.start(
+                        cluster, CLUSTERS.directory("console").resolve("console.log"), "--write");
+        browser = new Browser(CLUSTERS.directory("profile"));
+        browser.open(console.link().toString());
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        try (AutoCloseable _ = console;
+                AutoCloseable _ = browser) {
+            assertThat(console.process().isAlive()).isTrue();
+        }
+    }
+
+    @BeforeEach
+    void widen() {
+        browser.emulate(1280, 860, "light");
+    }
+
+    @AfterEach
+    void thePageHasThrownNothing() {
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    private static void open(String route) {
+        browser.open(console.origin() + "/#/" + route);
+    }
+
+    private static void shoot(String name) throws IOException {
+        for (int width : List.of(800, 1280)) {
+            for (String theme : List.of("dark", "light")) {
+                browser.emulate(width, 860, theme);
+                browser.awaitNoOverflow();
+                browser.screenshot(
+                        SCREENSHOTS.resolve("%s-%s-%d.png".formatted(name, theme, width)));
+            }
+        }
+    }
+
+    private static void visit(String page, String... texts) throws IOException {
+        browser.click("nav a", page);
+        browser.see(texts);
+        shoot(page.toLowerCase(Locale.ROOT));
+    }
+
+    @Test
+    @Order(1)
+    void everyPageShowsTheCluster() throws IOException {
+        AtomicBoolean enough = new AtomicBoolean();
+        CompletableFuture<Void> writer =
+                CompletableFuture.runAsync(
+                        () -> {
+                            for (int i = 0; !enough.get(); i++) {
+                                data.put("/services/api/instance-00" + i % 8, "beat " + i);
+                                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+                            }
+                        },
+                        Thread::startVirtualThread);
+        try (WatchRecorder watch = WatchRecorder.open(cluster.client(2).channel())) {
+            watch.create(
+                    WatchCreateRequest.newBuilder()
+                            .setKey(bytes("/services/"))
+                            .setRangeEnd(bytes("/services0")));
+
+            visit("Overview", "g1 leader", "n3", "Latency");
+            visit("Changes", "updated 1 key", "/services/api/instance-00", "Live");
+            visit(
+                    "Space",
+                    "/registry/pods/",
+                    "Most changed keys",
+                    "/registry/configmaps/shop/theme-000");
+            browser.click(".tile", "/registry/pods/");
+            browser.see("kube-system/", "lattice du /registry/pods/");
+            visit("Load", "Busiest first", "On n1, n2, n3");
+            browser.click(".choices a", "Prefix");
+            browser.see("/services/api/", "lattice top --by prefix");
+            visit("Leases", "/locks/billing", "holds it", "waits behind 1", "694d9a1f2c7b3e01");
+            visit("Watchers", "/services/*", "n3");
+            visit("Tenants", "default", "up to revision", "quorum");
+            open("keys?key=" + SampleData.DEPLOYMENT);
+            browser.see(
+                    "apps/v1 Deployment",
+                    "replicas: 6",
+                    "image: shop/checkout:1.2",
+                    "minions/",
+                    "shop/");
+            shoot("keys");
+        } finally {
+            enough.set(true);
+            writer.join();
+        }
+    }
+
+    @Test
+    @Order(2)
+    void theKeyboardReachesAKeyAndASecretIsHiddenUntilItIsAskedFor() {
+        open("keys?root=/registry/secrets/");
+        browser.see("shop/", "1 key");
+
+        browser.tabTo("[role=treeitem]", "shop/");
+        browser.press(Keys.ARROW_RIGHT);
+        browser.see("database");
+        browser.press(Keys.ARROW_DOWN, Keys.ENTER);
+        browser.see("This is a Secret");
+        assertThat(browser.run("return document.documentElement.outerHTML"))
+                .asString()
+                .doesNotContain("hunter2");
+
+        browser.tabTo("button", "Show its value");
+        browser.press(Keys.ENTER);
+        browser.see("password: hunter2");
+    }
+
+    @Test
+    @Order(3)
+    void searchPagesAndAsOfFindKeys() {
+        long before = data.put("/past/only-then", "the old value");
+        data.put("/past/only-then", "the new value");
+        open("keys?root=/registry/events/shop/");
+        browser.click("[role=treeitem]", "Show more");
+        browser.see("checkout.359", "360 keys");
+
+        open("keys");
+        browser.see("/config/");
+        browser.type("[aria-label='Search key names']", "ONLY-THEN", Keys.ENTER);
+        browser.click("[role=treeitem]", "/past/only-then");
+        browser.see("+the new value");
+        browser.type("[aria-label='As of revision or time']", Long.toString(before), Keys.ENTER);
+        browser.see("as of revision " + before, "the old value");
+        browser.awaitGone("the new value");
+
+        browser.type("[aria-label='As of revision or time']", "yesterday-ish", Keys.ENTER);
+        browser.see("allowed a time such as");
+        browser.type("[aria-label='As of revision or time']", "2001-01-01", Keys.ENTER);
+        browser.see("where the history begins");
+    }
+
+    @Test
+    @Order(4)
+    void anEditThatSomebodyOvertakesIsRefusedAndKeepsTheLease() throws IOException {
+        String key = "/locks/billing/694d9a1f2c7b3e01";
+        long lease = data.get(key).getLease();
+        open("keys?key=" + key);
+        browser.click("button", "Edit");
+        browser.type("textarea", "mine");
+        cluster.client(1).kv(60).put(GrownCluster.putOf(key, "theirs").setLease(lease).build());
+
+        browser.click("dialog button", "Save");
+        browser.see("somebody else has changed this key", "the key has this value", "theirs");
+        browser.screenshot(SCREENSHOTS.resolve("conflict.png"));
+        assertThat(data.get(key).getValue()).isEqualTo(bytes("theirs"));
+
+        browser.click("dialog button", "Overwrite it");
+        browser.see("+mine");
+        assertThat(data.get(key))
+                .extracting(KeyValue::getValue, KeyValue::getLease)
+                .containsExactly(bytes("mine"), lease);
+    }
+
+    @Test
+    @Order(5)
+    void aDeletedPrefixComesBackByUndo() throws IOException {
+        open("keys?folder=/registry/minions/");
+        browser.click("button", "Delete all keys");
+        browser.see("It has 20 keys");
+        data.put("/registry/minions/late", "v");
+        browser.click("dialog button", "Delete 20 keys");
+        browser.see("keys were added after the count");
+        browser.click("dialog button", "Delete 21 keys");
+        browser.awaitGone("Delete all keys with this prefix?");
+        assertThat(data.get("/registry/minions/late").getVersion()).isZero();
+
+        open("changes?prefix=/registry/minions/");
+        browser.see("deleted 21 keys");
+        browser.click(".revisions button", "Undo");
+        browser.see("21 keys: deleted, to be restored");
+        browser.screenshot(SCREENSHOTS.resolve("undo.png"));
+        browser.click("dialog button", "Write 21 keys");
+        browser.see("The undo has written 21 keys");
+        browser.click("dialog button", "Close");
+
+        browser.see("created 21 keys");
+        assertThat(data.get("/registry/minions/late").getValue()).isEqualTo(bytes("v"));
+    }
+
+    @Test
+    @Order(6)
+    void hostileKeysAndValuesStayText() {
+        String markup = "<img src=x onerror=window.broken=1><script>window.broken=1<\\/script>";
+        data.put("/odd/<b>bold<b>&=#%", markup);
+        data.put(
+                bytes("/odd/\u202e\u0000").concat(ByteString.fromHex("ff")),
+                ByteString.fromHex("fffe00"));
+        data.put("/odd/large", "\u001b[31m" + "y".repeat(1 << 20));
+        open("keys?root=/odd/");
+
+        browser.click("[role=treeitem]", "<b>bold<b>&=#%");
+        browser.see(markup);
+        browser.click("[role=treeitem]", "\\xe2\\x80\\xae\\x00\\xff");
+        browser.see("ff fe 00", "lattice history --hex 2f6f64642fe280ae00ff");
+        browser.click("[role=treeitem]", "large");
+        browser.see("\\u001b[31myyy", "only the beginning");
+        for (String page : List.of("changes?prefix=/odd/", "space?prefix=/odd/")) {
+            open(page);
+            browser.see("/odd/<b>bold<b>");
+        }
+
+        assertThat(
+                        browser.run(
+                                "return window.broken ?? document.querySelector('main img, main script')"))
+                .isNull();
+    }
+
+    /// Returns the status line and the headers of a response, and its body.
+    private static String curl(String url, String... options) {
+        return Command.run(
+                        Duration.ofMinutes(1),
+                        Stream.concat(
+                                        Stream.of("curl", "-si", "--path-as-is", url),
+                                        Stream.of(options))
+                                .toList())
+                .orThrow()
+                .out();
+    }
+
+    @Test
+    @Order(7)
+    void requestsWithoutTheTokenOrFromElsewhereAreRefused() {
+        String browse = console.origin() + "/api/browse";
+        String token = "-HX-Lattice-Token: " + console.token();
+
+        assertThat(curl(browse, "-d{}", token))
+                .startsWith("HTTP/1.1 200")
+                .containsIgnoringCase("nosniff")
+                .doesNotContainIgnoringCase("access-control");
+        assertThat(curl(browse, "-d{}")).startsWith("HTTP/1.1 401");
+        assertThat(curl(browse, "-d{}", "-HX-Lattice-Token: 00")).startsWith("HTTP/1.1 401");
+        assertThat(curl(browse, "-d{}", token, "-HHost: elsewhere.invalid"))
+                .startsWith("HTTP/1.1 403");
+        assertThat(curl(browse, "-d{}", token, "-HOrigin: http://127.0.0.1:1"))
+                .startsWith("HTTP/1.1 403");
+        assertThat(curl(console.origin() + "/", "-HHost: elsewhere.invalid"))
+                .startsWith("HTTP/1.1 403");
+        assertThat(curl(console.origin() + "/../../observability/status.html"))
+                .startsWith("HTTP/1.1 404");
+        assertThat(curl(browse, "-d{\"limit\": \"many\"}", token)).startsWith("HTTP/1.1 400");
+    }
+
+    @Test
+    @Order(8)
+    void withoutWriteNothingCanBeChangedAndADeadConsoleGreysThePage() throws IOException {
+        try (ConsoleProcess readOnly =
+                ConsoleProcess.start(
+                        cluster, CLUSTERS.directory("console").resolve("read-only.log"))) {
+            for (String call : List.of("edit", "plan-undo", "undo")) {
+                assertThat(
+                                curl(
+                                        readOnly.origin() + "/api/" + call,
+                                        "-d{}",
+                                        "-HX-Lattice-Token: " + readOnly.token()))
+                        .startsWith("HTTP/1.1 403")
+                        .contains("--write");
+            }
+            browser.open(readOnly.origin() + "/#/keys");
+            browser.see("no valid token");
+            browser.open(readOnly.link().toString());
+            browser.see("Read-only");
+            browser.open(readOnly.origin() + "/#/changes?prefix=/config/");
+            browser.see("/config/flags");
+            assertThat(browser.text()).doesNotContain("Undo");
+        }
+        browser.see("does not respond", "s old", "/config/flags");
+        browser.screenshot(SCREENSHOTS.resolve("failed.png"));
+    }
+
+    @Test
+    @Order(9)
+    void aKilledNodeIsNamedAndTheLiveListGoesOn() throws IOException {
+        open("changes?prefix=/after/");
+        browser.see("No recent changes");
+        browser.screenshot(SCREENSHOTS.resolve("empty.png"));
+
+        cluster.kill(0);
+        Await.until(
+                "the others write again",
+                Duration.ofMinutes(1),
+                () -> data.put("/after/the-kill", "v") > 0);
+
+        browser.see("/after/the-kill");
+        open("load");
+        browser.see("not included: n1");
+        open("");
+        browser.see("Node n1 ", "One more failure stops group g1", "Down");
+        shoot("problem");
+    }
+}
