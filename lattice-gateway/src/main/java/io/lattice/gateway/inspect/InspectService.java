@@ -30,7 +30,6 @@ import io.lattice.statemachine.inspect.TreePage;
 import io.lattice.statemachine.inspect.UsagePage;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Caller;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
@@ -38,7 +37,6 @@ import java.util.function.ToIntFunction;
 /// Implements the part of `lattice.inspect.v1.Inspect` that reads a tenant's data. Each page waits
 /// for a read index, and is then read from one view in the tenant's turn on the scan threads.
 public final class InspectService {
-    private static final long READ_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int DEPTH_MAX = 32;
     private static final int TEXT_BYTES_MAX = 256;
 
@@ -108,9 +106,7 @@ public final class InspectService {
     }
 
     private <A> A read(int keyspace, Caller caller, int limit, Function<InspectedView, A> reader) {
-        long began = System.nanoTime();
-        PageBudget budget =
-                new PageBudget(limit, () -> System.nanoTime() - began >= READ_NANOS_MAX);
+        PageBudget budget = new PageBudget(limit, new PageClock()::isLate);
         try (ReadView view = group.store().view()) {
             return reader.apply(new InspectedView(view, keyspace, caller, budget));
         }
