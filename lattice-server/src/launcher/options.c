@@ -17,6 +17,11 @@ static const char *const COLLECTORS[] = {
 static const char *const G1_TUNING[] = {"-XX:GCTimeRatio=*"};
 static const char *const CACHE_OPTIONS[] = {"-XX:AOT*"};
 
+// These commands mostly wait for a cluster. The optimizing compiler would take 40 % of their CPU time.
+static const char *const LIGHT_COMMANDS[] = {
+    "status", "du", "top", "history", "console", "tenant", "node", "group", "balance",
+};
+
 // The command `java` handles these options itself, and the JVM would refuse them.
 static const char *const COMMAND_OPTIONS[] = {
     "-client", "-server", "-showversion", "--show-version", "-version", "-Xdiag", "-XshowSettings*",
@@ -169,6 +174,10 @@ struct words jvm_options(const char *home, const char *java_home, struct words a
     const char *heap = starts_node ? heap_option(arguments) : NULL;
     if (heap != NULL) {
         append(&options, heap);
+    }
+    if (arguments.count > 0 &&
+        matches_any(arguments.items[0], LIGHT_COMMANDS, COUNT(LIGHT_COMMANDS))) {
+        append(&options, "-XX:TieredStopAtLevel=1");
     }
     append_translated(&options, given, true);
     append(&options, class_path_option(home, jars));

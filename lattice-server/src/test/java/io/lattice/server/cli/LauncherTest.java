@@ -73,6 +73,18 @@ class LauncherTest {
         assertThat(flags("-XX:+UseParallelGC")).doesNotContain("GCTimeRatio");
     }
 
+    @ParameterizedTest
+    @CsvSource({"status, true", "tenant, true", "start, false", "backup, false"})
+    void onlyLightCommandsDoWithoutTheOptimizingCompiler(String command, boolean light)
+            throws Exception {
+        environment.put("LATTICE_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
+
+        String flags = run(home("bin/lattice"), command).output();
+
+        assertThat(flags).contains("-XX:+UseG1GC");
+        assertThat(flags.contains("-XX:TieredStopAtLevel=1")).isEqualTo(light);
+    }
+
     /// The class cache needs compressed references.
     @Test
     void theHeapOfALargeMachineKeepsCompressedReferences() throws Exception {
