@@ -1,8 +1,10 @@
 package io.lattice.it.manifest;
 
+import io.lattice.gateway.wire.JsonText;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.proto.manifest.TenantDocument;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -60,6 +62,11 @@ public record ControlPlane(TestCluster etcd) {
                 "tenants/" + name,
                 "{\"routingEpoch\": 1, \"group\": \"%s\", \"identities\": {\"certificates\": [%s]}}"
                         .formatted(group, identities));
+    }
+
+    /// Puts a tenant's whole document.
+    public void putTenant(String name, TenantDocument document) {
+        put("tenants/" + name, JsonText.of(document));
     }
 
     /// Puts a tenant whose watch streams end after `timeoutMs` without a watcher.
