@@ -127,6 +127,22 @@ class InspectCommandsTest {
         return last.get().out();
     }
 
+    /// A new cluster records times once its members have agreed on their feature level.
+    private static void awaitTimes() {
+        Await.until(
+                "revisions have times",
+                LIMIT,
+                () -> {
+                    put(bytes("clock"), ByteString.EMPTY);
+                    return json(VersionsView.newBuilder(), "history", "clock", "--json")
+                                    .getVersions(0)
+                                    .getVersion()
+                                    .getSecond()
+                            > 0;
+                },
+                cluster::logTails);
+    }
+
     @Test
     void statusBeginsWithAVerdictAndWorksWithoutALeader() {
         assertThat(statusOnce(0, "The cluster.*n3 +up +g1")).containsPattern("default +g1");
@@ -150,6 +166,7 @@ class InspectCommandsTest {
 
     @Test
     void historyShowsDeletionsTimesAndDiffs() throws IOException {
+        awaitTimes();
         ByteString key = bytes("/story/config");
         put(key, bytes("{\"size\": 1}"));
         long changed = put(key, bytes("{\"size\": 2}"));
