@@ -106,9 +106,8 @@ record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id) {
                                 .build());
     }
 
-    /// Takes the node out of a group once all the voters that stay vote. A node that does not vote yet is
-    /// taken out at once. Returns what that is waiting for,
-    /// or null if the node has left.
+    /// Takes the node out of a group once all the voters that stay vote. A node that does not vote
+    /// yet is taken out at once. Returns what that is waiting for, or null if the node has left.
     private @Nullable String leave(String group, GroupDocument document, DocumentDraft documents)
             throws InterruptedException {
         GroupState state = groups.describe(group, List.of(), ClusterCatalog.CALL_TIMEOUT);

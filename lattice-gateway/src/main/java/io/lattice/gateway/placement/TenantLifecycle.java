@@ -85,8 +85,7 @@ public final class TenantLifecycle {
                     TenantDocument found = draft.tenants().get(name);
                     if (found == null) {
                         // The revision exceeds the epochs of all earlier tenants of this name, also
-                        // in
-                        // groups that have not responded.
+                        // in groups that have not responded.
                         long epoch = Math.max(seen.revision(), highest) + 1;
                         TenantDocument document =
                                 settings.toBuilder()

@@ -25,9 +25,8 @@ import org.slf4j.LoggerFactory;
 /// standalone mode, that is, without a separate control plane cluster that stores the manifest. The
 /// manifest starts out as the one derived from the configuration. Once the membership has been
 /// changed at run time, the member list that the cluster agreed on through Raft replaces the
-/// configured one. [io.lattice.server.catalog.CatalogManifest] adds the catalog to it.
-/// The agreed list is saved in a
-/// [MembersFile] for the next start.
+/// configured one. [io.lattice.server.catalog.CatalogManifest] adds the catalog to it. The agreed
+/// list is saved in a [MembersFile] for the next start.
 ///
 /// Any thread may read the manifest. Only one thread updates it.
 final class AgreedManifest implements ManifestSource {
