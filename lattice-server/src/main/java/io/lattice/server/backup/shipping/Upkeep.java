@@ -1,16 +1,20 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.BackupMarkOrBuilder;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.statemachine.mvcc.TimeMarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,12 +65,11 @@ final class Upkeep {
         Timeline timeline =
                 Timeline.list(store, new TimelineId(tenant.tenant().name(), before.getTimeline()));
         if (isAhead(timeline, tenant.state().backup())) {
-            LOG.warn(
-                    "timeline {} has segments that this cluster does not know: its data may be an old copy. The backup continues in a new timeline",
-                    timeline.id());
-            var _ =
-                    Marks.change(
-                            tenant, mark -> isAhead(timeline, mark) ? withoutTimeline(mark) : null);
+            leave(tenant, timeline, mark -> isAhead(timeline, mark));
+            return null;
+        }
+        if (isNextSegmentForeign(tenant, timeline, before)) {
+            leave(tenant, timeline, mark -> Marks.haveSameEnd(mark, before));
             return null;
         }
         if (!HostedTenant.isRestorable(before)) {
@@ -116,6 +119,40 @@ final class Upkeep {
         return timeline.id().id().equals(mark.getTimeline())
                 && !timeline.objects().isEmpty()
                 && timeline.objects().last().sequence() > mark.getSequence() + 1;
+    }
+
+    /// Returns whether that one segment has changes that this cluster has not made. A standby may
+    /// have taken them, and must not continue with this cluster's. A node reads no backups, so the
+    /// name decides: the tenant must have reached the segment's revision before the segment's time.
+    private static boolean isNextSegmentForeign(
+            HostedTenant tenant, Timeline timeline, BackupMark mark) throws InterruptedException {
+        Collection<ObjectName> unmarked = timeline.at(mark.getSequence() + 1);
+        if (!mark.getHeld() || unmarked.isEmpty()) {
+            return false;
+        }
+        // After this, the node has applied all that another leader can have put into a segment.
+        var _ = Marks.change(tenant, same -> same);
+        try (TenantView view = TenantView.of(tenant);
+                TimeMarks times = new TimeMarks(view.view().stored(), view.state().id())) {
+            for (ObjectName name : unmarked) {
+                TimeMark made = times.of(name.revision());
+                if (name.revision() > view.state().revision()
+                        || (made != null && made.getSecond() >= name.second())) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    /// Lets the backup begin a new timeline, if the reason still holds for the latest mark.
+    private static void leave(
+            HostedTenant tenant, Timeline timeline, Predicate<BackupMarkOrBuilder> reason)
+            throws InterruptedException {
+        LOG.warn(
+                "timeline {} has segments that this cluster does not know: its data may be an old copy. The backup continues in a new timeline",
+                timeline.id());
+        var _ = Marks.change(tenant, mark -> reason.test(mark) ? withoutTimeline(mark) : null);
     }
 
     private static BackupMark.Builder withoutTimeline(BackupMark.Builder mark) {

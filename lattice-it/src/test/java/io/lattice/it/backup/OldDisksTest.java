@@ -1,0 +1,92 @@
+package io.lattice.it.backup;
+
+import static io.lattice.it.backup.BackedUpNode.LIMIT;
+import static io.lattice.it.backup.BackedUpNode.lattice;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// A node's disks are put back to an earlier state, as by the snapshot of a virtual machine, and the
+/// backup is then ahead of the node. Each tenant plays one case.
+@Tag("faults")
+class OldDisksTest {
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    private static final List<String> TENANTS = List.of("same", "other", "longer", "two");
+
+    private static String sections(Path folder) {
+        StringBuilder text =
+                new StringBuilder("[backup]\nto = \"%s\"\ninterval = \"30m\"\n".formatted(folder));
+        for (String tenant : TENANTS) {
+            text.append("[tenants.tenant.%s]\nidentities = [\"%<s\"]\n".formatted(tenant));
+        }
+        return text.toString();
+    }
+
+    private static void copy(Path from, Path to) {
+        Command.run(LIMIT, List.of("cp", "-a", from.toString(), to.toString())).orThrow();
+    }
+
+    @Test
+    void onlySegmentsWithTheNodesOwnHistoryStayInItsTimeline() throws IOException {
+        Path folder = CLUSTERS.directory("backup");
+        TestCluster cluster = CLUSTERS.plain("node", new LatticeKind(sections(folder)), 1);
+        BackedUpNode node = new BackedUpNode(cluster);
+        Path disks = cluster.node(0).directory();
+        Path oldDisks = CLUSTERS.directory("old-disks");
+        TENANTS.forEach(tenant -> node.put(tenant, "k", "first"));
+        Map<String, String> timelines = timelines(node);
+        node.put("same", "k", "kept");
+        cluster.kill(0);
+        copy(disks, oldDisks);
+
+        cluster.startAll();
+        node.put("other", "k", "lost");
+        node.put("longer", "k", "lost");
+        node.put("two", "k", "lost");
+        TENANTS.forEach(node::awaitSaved);
+        node.put("two", "k", "lost too");
+        node.run("backup", "now", "--tenant=two").orThrow();
+        long later = Instant.now().getEpochSecond() + 1;
+        cluster.kill(0);
+        TestCluster.deleteTree(disks);
+        Files.move(oldDisks, disks);
+
+        // While the folder is away, the revision of "other" catches up with its segment.
+        Path away = CLUSTERS.directory("away");
+        Files.move(folder, away);
+        cluster.startAll();
+        Await.until("the next second begins", LIMIT, () -> Instant.now().getEpochSecond() >= later);
+        node.put("other", "k", "different");
+        Files.move(away, folder);
+        node.run("backup", "now").orThrow();
+
+        Map<String, String> now = timelines(node);
+        assertThat(TENANTS)
+                .filteredOn(tenant -> now.get(tenant).equals(timelines.get(tenant)))
+                .containsExactly("same");
+        lattice("backup", "verify", "--from", folder).orThrow();
+    }
+
+    private static Map<String, String> timelines(BackedUpNode node) {
+        return TENANTS.stream()
+                .collect(
+                        Collectors.toMap(
+                                tenant -> tenant,
+                                tenant -> node.awaitSaved(tenant).getMark().getTimeline()));
+    }
+}
