@@ -83,6 +83,13 @@ class GrownCluster:
         result: Json = json.loads(body)
         return result
 
+    def command(self, *arguments: str) -> None:
+        """Runs a command of `lattice` against the first node."""
+        done = subprocess.run([self._program, *arguments, f"--endpoints=http://{self.endpoints()[0]}"],
+                              capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise clusters.ClusterError(f"lattice {' '.join(arguments)} failed: {done.stderr}")
+
     def move(self, tenant: str, group: str) -> None:
         """Returns when the tenant has arrived, and its old group has dropped it."""
         self.admin("tenant/move", name=tenant, to=group)

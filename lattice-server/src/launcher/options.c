@@ -18,6 +18,7 @@ static const char *const G1_TUNING[] = {"-XX:GCTimeRatio=*"};
 static const char *const CACHE_OPTIONS[] = {"-XX:AOT*"};
 
 // These commands mostly wait for a cluster. The optimizing compiler would take 40 % of their CPU time.
+// They have their own class cache, because the JVM loads every class of a cache when it starts.
 static const char *const LIGHT_COMMANDS[] = {
     "status", "du", "top", "history", "console", "tenant", "node", "group", "balance",
 };
@@ -159,7 +160,9 @@ struct words jvm_options(const char *home, const char *java_home, struct words a
     append_translated(&options, configured, !has_any(given, COLLECTORS, COUNT(COLLECTORS)));
 
     // The cache belongs to the runtime that it was made with.
-    const char *cache = format("%s/lib/lattice.aot", home);
+    bool light = arguments.count > 0 &&
+                 matches_any(arguments.items[0], LIGHT_COMMANDS, COUNT(LIGHT_COMMANDS));
+    const char *cache = format("%s/lib/%s.aot", home, light ? "commands" : "lattice");
     if (exists(cache) && equals(java_home, format("%s/runtime", home)) &&
         !has_any(given, CACHE_OPTIONS, COUNT(CACHE_OPTIONS))) {
         append_class_cache(&options, cache);
@@ -175,8 +178,7 @@ struct words jvm_options(const char *home, const char *java_home, struct words a
     if (heap != NULL) {
         append(&options, heap);
     }
-    if (arguments.count > 0 &&
-        matches_any(arguments.items[0], LIGHT_COMMANDS, COUNT(LIGHT_COMMANDS))) {
+    if (light) {
         append(&options, "-XX:TieredStopAtLevel=1");
     }
     append_translated(&options, given, true);

@@ -87,12 +87,28 @@ public record TlsMaterial(
         List<Problem> problems = new ArrayList<>();
         @Nullable TlsMaterial material = read(files, problems);
         if (material == null || !problems.isEmpty()) {
-            throw new IOException(
-                    problems.stream()
-                            .map(problem -> "found " + problem.found())
-                            .collect(Collectors.joining("; ", "TLS files: ", "")));
+            throw unusable(problems);
         }
         return material;
+    }
+
+    /// Reads a file with CA certificates.
+    ///
+    /// @throws IOException with the problem in its message
+    static List<X509Certificate> authorities(Path file) throws IOException {
+        List<Problem> problems = new ArrayList<>();
+        List<X509Certificate> certificates = certificates(Part.CA, file, problems);
+        if (!problems.isEmpty()) {
+            throw unusable(problems);
+        }
+        return certificates;
+    }
+
+    private static IOException unusable(List<Problem> problems) {
+        return new IOException(
+                problems.stream()
+                        .map(problem -> "found " + problem.found())
+                        .collect(Collectors.joining("; ", "TLS files: ", "")));
     }
 
     /// Returns the problems with the files. The list is empty if [#load(TlsFiles)] would succeed.

@@ -4,12 +4,13 @@ import io.lattice.server.backup.commands.BackupCommands;
 import io.lattice.server.console.ConsoleCommand;
 import io.lattice.server.inspect.commands.InspectCommands;
 import io.lattice.server.tenants.TenantCommands;
+import io.lattice.server.terminal.Subcommand;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
@@ -35,47 +36,69 @@ import picocli.CommandLine.TypeConversionException;
 final class LatticeCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    /// Builds the picocli parser with all subcommands.
+    /// Builds the picocli parser for the arguments. If they begin with a client of the cluster, the
+    /// parser has only that subcommand.
     static CommandLine commandLine(
-            PrintWriter out, PrintWriter err, Map<String, String> environment, NodeRunner runner) {
-        List<CommandLine> clients = new ArrayList<>(InspectCommands.all(environment));
-        clients.add(new CommandLine(new ConsoleCommand(environment)));
+            PrintWriter out,
+            PrintWriter err,
+            Map<String, String> environment,
+            NodeRunner runner,
+            String... arguments) {
+        List<Subcommand> clients = new ArrayList<>(InspectCommands.all(environment));
+        clients.add(Subcommand.of("console", () -> new ConsoleCommand(environment)));
         clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
-        CommandLine lattice =
-                new CommandLine(new LatticeCommand())
-                        .addSubcommand(new StartCommand(environment, runner))
-                        .addSubcommand(new InitCommand())
-                        .addSubcommand(
-                                new CommandLine(new ConfigCommand())
-                                        .addSubcommand(new ConfigCheckCommand(environment)))
-                        .addSubcommand(
-                                new CommandLine(new CpCommand())
-                                        .addSubcommand(new CpValidateCommand())
-                                        .addSubcommand(new CpShowCommand(environment))
-                                        .addSubcommand(new CpApplyCommand(environment)))
-                        .addSubcommand(
-                                new CommandLine(new SnapshotCommand())
-                                        .addSubcommand(new SnapshotStatusCommand())
-                                        .addSubcommand(new SnapshotRestoreCommand()));
-        clients.forEach(lattice::addSubcommand);
-        return lattice.addSubcommand(new MigrateCommand())
-                .addSubcommand(new ResizeCommand())
-                .addSubcommand(new VersionCommand())
-                .addSubcommand(new CompletionCommand())
-                .addSubcommand(new CommandLine.HelpCommand())
-                .registerConverter(Path.class, LatticeCommand::path)
+        Optional<Subcommand> client =
+                clients.stream()
+                        .filter(command ->
+                                arguments.length > 0 && command.name().equals(arguments[0]))
+                        .findFirst();
+        CommandLine lattice = new CommandLine(new LatticeCommand());
+        if (client.isPresent()) {
+            lattice.addSubcommand(client.get().parser().get());
+        } else {
+            addAll(lattice, clients, environment, runner);
+        }
+        return lattice.registerConverter(Path.class, LatticeCommand::path)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setOut(out)
                 .setErr(err)
                 .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
                 .setExecutionStrategy(parsed -> {
-                    if (!Collections.disjoint(clients, parsed.asCommandLineList())) {
+                    if (client.isPresent()) {
                         Logging.errorsOnly();
                     }
                     return new CommandLine.RunLast().execute(parsed);
                 })
                 .setExecutionExceptionHandler((failure, _, _) -> Main.failed(err, failure));
+    }
+
+    /// Adds every subcommand, in the order in which the help lists them.
+    private static void addAll(
+            CommandLine lattice,
+            List<Subcommand> clients,
+            Map<String, String> environment,
+            NodeRunner runner) {
+        lattice.addSubcommand(new StartCommand(environment, runner))
+                .addSubcommand(new InitCommand())
+                .addSubcommand(
+                        new CommandLine(new ConfigCommand())
+                                .addSubcommand(new ConfigCheckCommand(environment)))
+                .addSubcommand(
+                        new CommandLine(new CpCommand())
+                                .addSubcommand(new CpValidateCommand())
+                                .addSubcommand(new CpShowCommand(environment))
+                                .addSubcommand(new CpApplyCommand(environment)))
+                .addSubcommand(
+                        new CommandLine(new SnapshotCommand())
+                                .addSubcommand(new SnapshotStatusCommand())
+                                .addSubcommand(new SnapshotRestoreCommand()));
+        clients.forEach(client -> lattice.addSubcommand(client.parser().get()));
+        lattice.addSubcommand(new MigrateCommand())
+                .addSubcommand(new ResizeCommand())
+                .addSubcommand(new VersionCommand())
+                .addSubcommand(new CompletionCommand())
+                .addSubcommand(new CommandLine.HelpCommand());
     }
 
     @Override

@@ -67,7 +67,8 @@ public final class Main {
         }
         Path file = NodeStart.file(arguments);
         if (file == null) {
-            return LatticeCommand.commandLine(out, err, environment, runner).execute(arguments);
+            return LatticeCommand.commandLine(out, err, environment, runner, arguments)
+                    .execute(arguments);
         }
         try {
             return NodeStart.run(file, err, environment, runner);

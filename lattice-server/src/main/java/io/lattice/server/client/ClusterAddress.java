@@ -1,18 +1,15 @@
 package io.lattice.server.client;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.GrpcSslContexts;
 import io.lattice.cp.client.Channels;
+import io.lattice.gateway.security.CommandTls;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /// The endpoints and client credentials for connecting to a cluster.
@@ -54,17 +51,8 @@ public record ClusterAddress(
 
     private SslContext tls() throws IOException {
         try {
-            // The JDK's TLS provider accepts every key type, for both client and server.
-            SslContextBuilder builder =
-                    GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
-            if (ca != null) {
-                builder.trustManager(ca.toFile());
-            }
-            if (certificate != null && key != null) {
-                builder.keyManager(certificate.toFile(), key.toFile());
-            }
-            return builder.build();
-        } catch (IllegalArgumentException | SSLException e) {
+            return CommandTls.context(ca, certificate, key);
+        } catch (IllegalArgumentException | IOException e) {
             throw new IOException(name + ": the certificates can't be used: " + e.getMessage(), e);
         }
     }

@@ -1,6 +1,7 @@
 package io.lattice.server.tenants;
 
 import io.lattice.server.terminal.ParentCommand;
+import io.lattice.server.terminal.Subcommand;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
@@ -11,26 +12,38 @@ public final class TenantCommands {
     private TenantCommands() {}
 
     /// Returns the subcommands of `lattice`.
-    public static List<CommandLine> all(Map<String, String> environment) {
+    public static List<Subcommand> all(Map<String, String> environment) {
         return List.of(
-                new CommandLine(new TenantParent())
-                        .addSubcommand(new TenantCreateCommand(environment))
-                        .addSubcommand(new TenantListCommand(environment))
-                        .addSubcommand(new TenantShowCommand(environment))
-                        .addSubcommand(new TenantSetCommand(environment))
-                        .addSubcommand(new TenantSuspendCommand(environment))
-                        .addSubcommand(new TenantResumeCommand(environment))
-                        .addSubcommand(new TenantMoveCommand(environment))
-                        .addSubcommand(new TenantEraseCommand(environment))
-                        .addSubcommand(new TenantPromoteCommand(environment)),
-                new CommandLine(new NodeParent())
-                        .addSubcommand(new NodeAddCommand(environment))
-                        .addSubcommand(new NodeListCommand(environment))
-                        .addSubcommand(new NodeRemoveCommand(environment)),
-                new CommandLine(new GroupParent())
-                        .addSubcommand(new GroupCreateCommand(environment))
-                        .addSubcommand(new GroupListCommand(environment)),
-                new CommandLine(new BalanceCommand(environment)));
+                new Subcommand("tenant", () -> tenant(environment)),
+                new Subcommand("node", () -> node(environment)),
+                new Subcommand("group", () -> group(environment)),
+                Subcommand.of("balance", () -> new BalanceCommand(environment)));
+    }
+
+    private static CommandLine tenant(Map<String, String> environment) {
+        return new CommandLine(new TenantParent())
+                .addSubcommand(new TenantCreateCommand(environment))
+                .addSubcommand(new TenantListCommand(environment))
+                .addSubcommand(new TenantShowCommand(environment))
+                .addSubcommand(new TenantSetCommand(environment))
+                .addSubcommand(new TenantSuspendCommand(environment))
+                .addSubcommand(new TenantResumeCommand(environment))
+                .addSubcommand(new TenantMoveCommand(environment))
+                .addSubcommand(new TenantEraseCommand(environment))
+                .addSubcommand(new TenantPromoteCommand(environment));
+    }
+
+    private static CommandLine node(Map<String, String> environment) {
+        return new CommandLine(new NodeParent())
+                .addSubcommand(new NodeAddCommand(environment))
+                .addSubcommand(new NodeListCommand(environment))
+                .addSubcommand(new NodeRemoveCommand(environment));
+    }
+
+    private static CommandLine group(Map<String, String> environment) {
+        return new CommandLine(new GroupParent())
+                .addSubcommand(new GroupCreateCommand(environment))
+                .addSubcommand(new GroupListCommand(environment));
     }
 
     @Command(

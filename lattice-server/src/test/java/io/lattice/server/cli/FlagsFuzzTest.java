@@ -24,7 +24,7 @@ class FlagsFuzzTest {
                         },
                         new FakeProcess());
         CommandLine program =
-                LatticeCommand.commandLine(NOBODY, NOBODY, Map.of(), runner)
+                LatticeCommand.commandLine(NOBODY, NOBODY, Map.of(), runner, arguments)
                         .setExpandAtFiles(false);
         try {
             assertThat(program.parseArgs(arguments).commandSpec().name()).isEqualTo("lattice");

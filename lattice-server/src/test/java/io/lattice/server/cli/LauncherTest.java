@@ -85,6 +85,17 @@ class LauncherTest {
         assertThat(flags.contains("-XX:TieredStopAtLevel=1")).isEqualTo(light);
     }
 
+    @ParameterizedTest
+    @CsvSource({"status, commands.aot", "tenant, commands.aot", "start, lattice.aot"})
+    void lightCommandsHaveTheirOwnClassCache(String command, String cache) throws Exception {
+        Files.createSymbolicLink(home("runtime"), JAVA);
+        write("lib/lattice.aot", "");
+        write("lib/commands.aot", "");
+        environment.put("LATTICE_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
+
+        assertThat(run(home("bin/lattice"), command).output()).contains("/lib/" + cache);
+    }
+
     /// The class cache needs compressed references.
     @Test
     void theHeapOfALargeMachineKeepsCompressedReferences() throws Exception {

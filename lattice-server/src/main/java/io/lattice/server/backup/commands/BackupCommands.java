@@ -1,6 +1,7 @@
 package io.lattice.server.backup.commands;
 
 import io.lattice.server.terminal.ParentCommand;
+import io.lattice.server.terminal.Subcommand;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
@@ -12,19 +13,23 @@ public final class BackupCommands {
     private BackupCommands() {}
 
     /// Returns the subcommands of `lattice`.
-    public static List<CommandLine> all(Map<String, String> environment) {
+    public static List<Subcommand> all(Map<String, String> environment) {
         return List.of(
-                new CommandLine(new Backup())
-                        .addSubcommand(new BackupStatusCommand(environment))
-                        .addSubcommand(new BackupNowCommand(environment))
-                        .addSubcommand(new BackupListCommand(environment))
-                        .addSubcommand(new BackupVerifyCommand(environment))
-                        .addSubcommand(new BackupPruneCommand(environment))
-                        .addSubcommand(new BackupRestoreCommand(environment))
-                        .addSubcommand(new BackupFollowCommand(environment)),
-                new CommandLine(new UndoCommand(environment)),
-                EncryptionCommands.keyring(),
-                EncryptionCommands.encryption(environment));
+                new Subcommand("backup", () -> backup(environment)),
+                Subcommand.of("undo", () -> new UndoCommand(environment)),
+                new Subcommand("keyring", EncryptionCommands::keyring),
+                new Subcommand("encryption", () -> EncryptionCommands.encryption(environment)));
+    }
+
+    private static CommandLine backup(Map<String, String> environment) {
+        return new CommandLine(new Backup())
+                .addSubcommand(new BackupStatusCommand(environment))
+                .addSubcommand(new BackupNowCommand(environment))
+                .addSubcommand(new BackupListCommand(environment))
+                .addSubcommand(new BackupVerifyCommand(environment))
+                .addSubcommand(new BackupPruneCommand(environment))
+                .addSubcommand(new BackupRestoreCommand(environment))
+                .addSubcommand(new BackupFollowCommand(environment));
     }
 
     @Command(

@@ -1,21 +1,19 @@
 package io.lattice.server.inspect.commands;
 
+import io.lattice.server.terminal.Subcommand;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
-import picocli.CommandLine;
 
 /// Lists the commands that look into a cluster.
 public final class InspectCommands {
     private InspectCommands() {}
 
-    public static List<CommandLine> all(Map<String, String> environment) {
-        return Stream.of(
-                        new StatusCommand(environment),
-                        new DuCommand(environment),
-                        new TopCommand(environment),
-                        new HistoryCommand(environment))
-                .map(CommandLine::new)
-                .toList();
+    /// Returns the subcommands of `lattice`.
+    public static List<Subcommand> all(Map<String, String> environment) {
+        return List.of(
+                Subcommand.of("status", () -> new StatusCommand(environment)),
+                Subcommand.of("du", () -> new DuCommand(environment)),
+                Subcommand.of("top", () -> new TopCommand(environment)),
+                Subcommand.of("history", () -> new HistoryCommand(environment)));
     }
 }
