@@ -41,6 +41,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// `lattice undo` on a real node that backs up to a folder. Each test has a prefix of its own. In
 /// keys and values, each character stands for one byte.
@@ -140,6 +142,52 @@ class UndoTest {
                                 "mixed/deleted", "old 0",
                                 "mixed/early", "theirs 0",
                                 "mixed/late", "theirs 0"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"history", "backup", "both"})
+    void aKeyThatWasCreatedAndDeletedAgainStaysDeleted(String source) {
+        String prefix = "again/" + source + "/";
+        put(prefix + "lost", "old");
+        put(prefix + "retired", "old");
+        long mistake = delete(prefix);
+        put(prefix + "retired", "new");
+        if (source.equals("both")) {
+            awaitBackup();
+            compact();
+        }
+        delete(prefix + "retired");
+        put("again/other", "value");
+        if (source.equals("backup")) {
+            awaitBackup();
+            compact();
+        }
+
+        Command.Result result = undo("--revision=" + mistake, "--from=" + backup, "--yes");
+
+        assertThat(result.exit()).as(result.err()).isEqualTo(SOME_LEFT_ALONE);
+        assertThat(result.out())
+                .contains("conflict   " + prefix + "retired\n")
+                .doesNotContain("warning");
+        assertThat(contents(prefix)).containsOnlyKeys(prefix + "lost");
+    }
+
+    @Test
+    void thePlanSaysHowManyLaterRevisionsTheBackupLacks() {
+        put("gap/lost", "old");
+        long mistake = delete("gap/");
+        awaitBackup();
+        Path older = CLUSTERS.directory("older-backup");
+        Command.run(LIMIT, List.of("cp", "-aT", backup.toString(), older.toString())).orThrow();
+        for (int i = 0; i < 3; i++) {
+            put("gap0", "value");
+        }
+        compact();
+
+        String out = undo("--revision=" + mistake, "--from=" + older, "--yes").orThrow().out();
+
+        assertThat(out).contains("warning: 2 later revisions are compacted and not in the backup");
+        assertThat(contents("gap/")).containsOnlyKeys("gap/lost");
     }
 
     @Test

@@ -13,12 +13,19 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// What an undo will do to each key. [#write] does exactly that, or leaves the key alone.
 public final class Plan implements AutoCloseable {
     /// How many keys of each kind a summary names.
     private static final int EXAMPLES_MAX = 5;
+
+    private static final String FINALIZERS =
+            "this deletes objects of Kubernetes without running their finalizers, so volumes and load balancers may be left behind";
 
     private final EtcdClient cluster;
     private final String title;
@@ -26,16 +33,26 @@ public final class Plan implements AutoCloseable {
     /// The option that means the same goal at any later time, which a relative time does not.
     private final String option;
 
+    /// What the planning could not find out, or null.
+    private final @Nullable String warning;
+
     private final StepFile steps;
 
     /// What became of the writes.
     private final StepFile result;
 
-    Plan(EtcdClient cluster, String title, String option, StepFile steps, Path workDirectory)
+    Plan(
+            EtcdClient cluster,
+            String title,
+            String option,
+            @Nullable String warning,
+            StepFile steps,
+            Path workDirectory)
             throws IOException {
         this.cluster = cluster;
         this.title = title;
         this.option = option;
+        this.warning = warning;
         this.steps = steps;
         this.result = new StepFile(workDirectory);
     }
@@ -62,17 +79,20 @@ public final class Plan implements AutoCloseable {
         UndoPlanView.Builder summary =
                 UndoPlanView.newBuilder().setTitle(title).setWrites(writes());
         Map<Verdict, List<String>> examples = new EnumMap<>(Verdict.class);
+        boolean deletesObjects = false;
         Sequence<KeyStep> all = steps.read(_ -> true);
         for (KeyStep step = all.next(); step != null; step = all.next()) {
             List<String> keys = examples.computeIfAbsent(step.verdict(), _ -> new ArrayList<>());
             if (keys.size() < EXAMPLES_MAX && step.verdict() != Verdict.ALREADY_BACK) {
                 keys.add(KeyText.of(step.key()));
             }
-            if (step.verdict() == Verdict.DELETE && KubernetesKeys.isObject(step.key())) {
-                summary.setWarning(
-                        "this deletes objects of Kubernetes without running their finalizers, so volumes and load balancers may be left behind");
-            }
+            deletesObjects |=
+                    step.verdict() == Verdict.DELETE && KubernetesKeys.isObject(step.key());
         }
+        summary.setWarning(
+                Stream.of(deletesObjects ? FINALIZERS : null, warning)
+                        .filter(Objects::nonNull)
+                        .collect(Collectors.joining("; ")));
         examples.forEach((verdict, keys) ->
                 summary.addPartsBuilder()
                         .setDescription(verdict.description())

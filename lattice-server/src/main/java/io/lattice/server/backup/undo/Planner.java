@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the past with the present, and adds a step to a plan for each key that is concerned. It
@@ -36,18 +37,30 @@ final class Planner {
     }
 
     /// Plans the reversal of one revision. Only the keys that it changed are read.
-    void reverse(long revision) throws IOException, InterruptedException {
+    ///
+    /// @param later null if the revision is from another timeline, which the cluster does not continue
+    void reverse(long revision, @Nullable LaterDeletions later)
+            throws IOException, InterruptedException {
         long total = 0;
         boolean onlyDeletes = true;
+        LongStream.Builder fingerprints = LongStream.builder();
         try (Sequence<KeyValue> changes = past.changedBy(prefix, revision)) {
             for (KeyValue change = changes.next(); change != null; change = changes.next()) {
                 total++;
-                onlyDeletes &= change.getVersion() == 0;
+                if (change.getVersion() == 0) {
+                    fingerprints.add(DeletedKeys.fingerprint(change.getKey()));
+                } else {
+                    onlyDeletes = false;
+                }
             }
+        }
+        DeletedKeys deleted = new DeletedKeys(fingerprints.build());
+        if (later != null && !deleted.isEmpty()) {
+            later.after(revision, deleted::noteLaterDeletion);
         }
         progress.begin("planning", total);
         try (Sequence<KeyValue> changes = past.changedBy(prefix, revision)) {
-            new Batches<>(new Reversal(revision, onlyDeletes)).sendAll(changes);
+            new Batches<>(new Reversal(revision, onlyDeletes, deleted)).sendAll(changes);
         }
     }
 
@@ -111,10 +124,12 @@ final class Planner {
     private final class Reversal implements Batches.Sender<KeyValue> {
         private final long revision;
         private final boolean onlyDeletes;
+        private final DeletedKeys deleted;
 
-        Reversal(long revision, boolean onlyDeletes) {
+        Reversal(long revision, boolean onlyDeletes, DeletedKeys deleted) {
             this.revision = revision;
             this.onlyDeletes = onlyDeletes;
+            this.deleted = deleted;
         }
 
         @Override
@@ -132,7 +147,8 @@ final class Planner {
             return () -> {
                 for (ByteString key : keys) {
                     KeyValue live = now.get(key);
-                    boolean untouched = Objects.equals(after.get(key), live);
+                    boolean untouched =
+                            Objects.equals(after.get(key), live) && !deleted.wasDeletedAgain(key);
                     KeyStep write = KeyStep.write(key, before.get(key), live);
                     add(write, live, untouched ? null : Verdict.CONFLICT);
                 }

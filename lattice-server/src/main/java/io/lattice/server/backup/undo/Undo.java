@@ -78,7 +78,8 @@ public final class Undo {
         long revision = revisionOf(goal, live);
         if (revision != 0) {
             try {
-                return from(new LiveHistory(cluster), "the history", goal, revision, tenant);
+                LaterDeletions later = new LaterDeletions(cluster, prefix, null, progress);
+                return from(new LiveHistory(cluster), later, "the history", goal, revision, tenant);
             } catch (EtcdException e) {
                 if (!e.isCompacted()) {
                     throw e;
@@ -166,14 +167,18 @@ public final class Undo {
             List<Timeline> listed = archive.timelines(archive.onlyTenant(tenant), timeline);
             Restore restore = archive.planAmong(tenant, listed, target);
             long revision = restore.revision();
+            boolean own = timeline.equals(live.getTimeline());
             if (target instanceof RestoreTarget.Time(long second)
-                    && timeline.equals(live.getTimeline())
+                    && own
                     && revision < live.getRevision()) {
                 requireReaches(listed.getFirst(), second);
             }
             try (ScratchCopy copy = archive.copy(restore, oldestRead(goal, revision), progress)) {
                 KeyHistory past = new BackupHistory(copy.view(), copy.keyspace());
-                return from(past, "the backup", goal, revision, tenant);
+                var saved = new LaterDeletions.Saved(archive.store(), listed.getFirst());
+                LaterDeletions later =
+                        own ? new LaterDeletions(cluster, prefix, saved, progress) : null;
+                return from(past, later, "the backup", goal, revision, tenant);
             }
         }
     }
@@ -191,13 +196,19 @@ public final class Undo {
         }
     }
 
-    private Plan from(KeyHistory past, String source, Goal goal, long revision, String tenant)
+    private Plan from(
+            KeyHistory past,
+            @Nullable LaterDeletions later,
+            String source,
+            Goal goal,
+            long revision,
+            String tenant)
             throws IOException, InterruptedException {
         StepFile steps = new StepFile(workDirectory);
         try {
             Planner planner = new Planner(past, cluster, prefix, steps, progress);
             if (goal instanceof Goal.Reverse) {
-                planner.reverse(revision);
+                planner.reverse(revision, later);
             } else {
                 planner.backTo(revision);
             }
@@ -206,7 +217,8 @@ public final class Undo {
                             .formatted(describe(goal, revision), prefix.describe(), tenant, source);
             String option =
                     (goal instanceof Goal.Reverse ? "--revision " : "--to-revision ") + revision;
-            return new Plan(cluster, title, option, steps, workDirectory);
+            String warning = later == null ? null : later.warning();
+            return new Plan(cluster, title, option, warning, steps, workDirectory);
         } catch (IOException | InterruptedException | RuntimeException e) {
             steps.close();
             throw e;

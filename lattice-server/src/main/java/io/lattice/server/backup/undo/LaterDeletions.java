@@ -1,0 +1,142 @@
+package io.lattice.server.backup.undo;
+
+import com.google.protobuf.ByteString;
+import io.lattice.proto.admin.DescribeHistoryRequest;
+import io.lattice.proto.admin.DescribeHistoryResponse;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.mvccpb.KeyValue;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Segments;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.BadObjectException;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
+import io.lattice.server.terminal.Progress;
+import java.io.IOException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the deletions that followed a revision. The present cannot tell whether an absent key was
+/// created and deleted again in between, which is a later change like any other.
+final class LaterDeletions {
+    private final EtcdClient cluster;
+    private final Prefix prefix;
+    private final @Nullable Saved saved;
+    private final Progress progress;
+
+    /// The first revision that has not been read.
+    private long next;
+
+    /// The number of revisions that neither the history nor the backup had.
+    private long skipped;
+
+    /// The tenant's own backup.
+    record Saved(ObjectStore store, Timeline timeline) {}
+
+    /// Creates a reader.
+    ///
+    /// @param saved the source of compacted revisions; if null, a compaction fails the reading
+    LaterDeletions(EtcdClient cluster, Prefix prefix, @Nullable Saved saved, Progress progress) {
+        this.cluster = cluster;
+        this.prefix = prefix;
+        this.saved = saved;
+        this.progress = progress;
+    }
+
+    /// Passes at least the keys with the prefix that were deleted after a revision.
+    void after(long revision, Consumer<ByteString> keys) throws IOException, InterruptedException {
+        long last = history().getRevision();
+        progress.begin("reading later changes", last - revision);
+        next = revision + 1;
+        while (next <= last) {
+            if (saved != null) {
+                readBackup(saved, history().getCompactRevision(), keys);
+            }
+            try {
+                readHistory(last, keys);
+            } catch (EtcdException e) {
+                if (saved == null || !e.isCompacted()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /// Returns a warning if some revisions could not be read, or else null.
+    @Nullable String warning() {
+        return skipped == 0
+                ? null
+                : "%d later revisions are compacted and not in the backup, so a key that was created and deleted again in them is restored"
+                        .formatted(skipped);
+    }
+
+    private DescribeHistoryResponse history() throws IOException, InterruptedException {
+        return cluster.admin(
+                admin -> admin.describeHistory(DescribeHistoryRequest.getDefaultInstance()));
+    }
+
+    private void readHistory(long last, Consumer<ByteString> keys)
+            throws IOException, InterruptedException {
+        if (next > last) {
+            return;
+        }
+        try (PastChanges deletions = PastChanges.deletions(cluster, prefix, next, last)) {
+            for (KeyValue deleted = deletions.next(); deleted != null; deleted = deletions.next()) {
+                keys.accept(deleted.getKey());
+                advanceTo(deleted.getModRevision());
+            }
+        }
+        advanceTo(last + 1);
+    }
+
+    /// Reads the revisions before `end`, and skips those that the backup lacks.
+    private void readBackup(Saved backup, long end, Consumer<ByteString> keys) throws IOException {
+        for (ObjectName.Segment segment : backup.timeline().segments()) {
+            if (next < end
+                    && segment.first() < end
+                    && segment.hasChanges()
+                    && segment.revision() >= next) {
+                skipTo(segment.first());
+                readSegment(backup, segment, keys);
+            }
+        }
+        skipTo(end);
+    }
+
+    private void readSegment(Saved backup, ObjectName.Segment segment, Consumer<ByteString> keys)
+            throws IOException {
+        TimelineId timeline = backup.timeline().id();
+        try {
+            var _ =
+                    Segments.read(
+                            backup.store().open(timeline.path(segment)),
+                            timeline,
+                            segment,
+                            null,
+                            record -> {
+                                KeyChange change = record.getChange();
+                                if (change.getDeleted() && change.getRevision() >= next) {
+                                    keys.accept(change.getKey());
+                                }
+                            });
+            advanceTo(segment.revision() + 1);
+        } catch (BadObjectException e) {
+            // The undo needs no value from this segment. Its revisions will count as skipped.
+            progress.warn(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void skipTo(long revision) {
+        skipped += Math.max(0, revision - next);
+        advanceTo(revision);
+    }
+
+    private void advanceTo(long revision) {
+        if (revision > next) {
+            progress.advance(revision - next);
+            next = revision;
+        }
+    }
+}
