@@ -194,6 +194,21 @@ groups:
             from there to the next base cannot be restored.
           runbook_url: docs/troubleshooting.md#latticebackupgap
 
+      # Only the member that `lattice backup follow` calls sees the progress. If you run it with --once from a timer, raise
+      # the limit above that timer's interval.
+      - alert: LatticeStandbyStalled
+        expr: |
+          time() - max by (job, tenant) (lattice_backup_arriving_progress_timestamp_seconds) > 300
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby or restore of tenant {{ $labels.tenant }} has stopped"
+          description: >-
+            For {{ $value | humanizeDuration }}, it has neither imported anything nor been found up to date. Promoting
+            it now would lose the changes of that time.
+          runbook_url: docs/troubleshooting.md#latticestandbystalled
+
       - alert: LatticeTenantThrottled
         expr: sum by (job, tenant) (rate(lattice_quota_throttled_total[5m])) > 0
         for: 15m

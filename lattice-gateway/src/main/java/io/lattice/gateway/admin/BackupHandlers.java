@@ -32,10 +32,12 @@ public final class BackupHandlers {
 
     private final TenantDirectory directory;
     private final String target;
+    private final ImportProgress imports;
 
     private BackupHandlers(TenantDirectory directory, String target) {
         this.directory = directory;
         this.target = target;
+        this.imports = new ImportProgress(name -> directory.tenants().get().named(name) != null);
     }
 
     /// Adds the handlers to the service.
@@ -49,6 +51,10 @@ public final class BackupHandlers {
         service.handle(GroupsGrpc.getDescribeImportMethod(), handlers::describeImport);
         service.handle(GroupsGrpc.getImportHistoryMethod(), handlers::importHistory);
         return handlers;
+    }
+
+    public ImportProgress imports() {
+        return imports;
     }
 
     BackupStatusResponse status() {
@@ -85,6 +91,9 @@ public final class BackupHandlers {
         var _ =
                 Blocking.await(
                         Proposals.proposeNoOp(tenant.group(), tenant.tenant().route()), deadline);
+        if (request.getCaughtUp()) {
+            imports.note(request.getTenant());
+        }
         Keyspace state = tenant.state();
         return ImportState.newBuilder()
                 .setResidence(state.residence())
@@ -98,6 +107,7 @@ public final class BackupHandlers {
         HostedTenant tenant = upgraded(request.getTenant());
         Command step = tenant.tenant().route().command().setImportStep(request.getStep()).build();
         Outcome.Applied applied = Blocking.propose(tenant.group(), step, deadline);
+        imports.note(request.getTenant());
         return ImportState.newBuilder()
                 .setResidence((Residence) applied.response())
                 .setRevision(applied.revision())

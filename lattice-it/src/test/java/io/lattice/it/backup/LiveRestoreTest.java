@@ -13,6 +13,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TenantChannels;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.telemetry.Scrape;
 import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -112,6 +113,59 @@ class LiveRestoreTest {
 
         assertThat(node.hash("copy")).isEqualTo(expected);
         assertThat(work).isDirectoryNotContaining("glob:**/lattice-scratch-*");
+    }
+
+    @Test
+    void aStandbyOfAnIdleSourceShowsProgressAndCanStartOver() {
+        BackedUpNode node = start("idle");
+        node.put("acme", "k", "one");
+        node.awaitSaved("acme");
+        List<String> follow =
+                node.connected(
+                        "backup",
+                        "follow",
+                        "--from",
+                        folder("idle"),
+                        "--tenant=acme",
+                        "--into=copy");
+
+        try (ServerProcess follower =
+                ServerProcess.start("follow", follow, Map.of(), CLUSTERS.directory("idle.log"))) {
+            Await.until(
+                    "the follower runs",
+                    LIMIT,
+                    () -> follower.logText().contains("is at revision"),
+                    follower::logText);
+            double imported = progressSecond(node);
+            Await.until(
+                    "a poll is reported",
+                    LIMIT,
+                    () -> progressSecond(node) > imported,
+                    follower::logText);
+        }
+        node.run("tenant", "suspend", "copy").orThrow();
+        node.run("tenant", "erase", "copy", "--yes").orThrow();
+        node.run("tenant", "create", "copy").orThrow();
+        node.put("default", "k", "two");
+        node.awaitSaved("default");
+        node.run(
+                        "backup",
+                        "follow",
+                        "--from",
+                        folder("idle"),
+                        "--tenant=default",
+                        "--into=copy",
+                        "--once")
+                .orThrow();
+        node.run("tenant", "promote", "copy").orThrow();
+
+        assertThat(node.get("copy", "k")).isEqualTo("two");
+    }
+
+    private static double progressSecond(BackedUpNode node) {
+        var ports = node.cluster().node(0);
+        return Scrape.of("http://%s:%d/metrics".formatted(ports.host(), ports.metricsPort()))
+                .value("lattice_backup_arriving_progress_timestamp_seconds{tenant=\"copy\",}");
     }
 
     @Test

@@ -122,6 +122,23 @@ class PromtoolTest {
     }
 
     @Test
+    void aStandbyHasStalledOnlyIfNoMemberSeesProgress() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_backup_arriving_progress_timestamp_seconds{tenant="fed",instance="a"}', values: 0x20}
+                    - {series: 'lattice_backup_arriving_progress_timestamp_seconds{tenant="fed",instance="b"}', values: 0+60x20}
+                    - {series: 'lattice_backup_arriving_progress_timestamp_seconds{tenant="stopped"}', values: 0+60x5 300x14}
+                  promql_expr_test:
+                    - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+                    - expr: count by (alertname, tenant) (ALERTS{alertstate="firing"})
+                      eval_time: 15m
+                      exp_samples: [{labels: '{alertname="LatticeStandbyStalled",tenant="stopped"}', value: 1}]
+                """);
+    }
+
+    @Test
     void theOutdatedBackupStateOfACutOffNodeIsIgnored() throws IOException {
         assertRules(
                 """

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 /// @param types by family
 /// @param samples the values by name and labels, as they are written
 /// @param labels the label names that occur with each sample's name
-record Scrape(
+public record Scrape(
         Map<String, String> types, Map<String, Double> samples, Map<String, Set<String>> labels) {
     private static final Pattern SAMPLE =
             Pattern.compile("([a-zA-Z_:][a-zA-Z0-9_:]*)(\\{.*})? (\\S+)");
@@ -26,7 +26,7 @@ record Scrape(
             Pattern.compile("([a-zA-Z_][a-zA-Z0-9_]*)=\"(?:[^\"\\\\]|\\\\.)*\"");
 
     /// Asks a port.
-    static Scrape of(String url) {
+    public static Scrape of(String url) {
         return parse(get(url));
     }
 
@@ -97,7 +97,7 @@ record Scrape(
         return bounds;
     }
 
-    double value(String sample) {
+    public double value(String sample) {
         Double value = samples.get(sample);
         if (value == null) {
             throw new IllegalStateException("no sample " + sample);

@@ -20,8 +20,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -33,6 +35,7 @@ final class Findings {
     private static final double FREE_DISK_SHARE_MIN = 0.1;
     private static final int BACKUP_INTERVALS_MAX = 6;
     private static final long BACKUP_LAG_SECONDS_MIN = 60;
+    private static final long STALLED_SECONDS_MAX = 300;
 
     private final ClusterViewOrBuilder view;
     private final List<Finding> findings = new ArrayList<>();
@@ -56,6 +59,7 @@ final class Findings {
         view.getNodesList().forEach(found::checkNode);
         answers.forEach(found::checkAnswer);
         view.getTenantsList().forEach(found::checkBackup);
+        found.checkImports(answers);
         found.checkVersions();
         return found.findings.stream()
                 .distinct()
@@ -275,6 +279,29 @@ final class Findings {
                             .formatted(tenant.getName()),
                     advice);
         }
+    }
+
+    /// An importer calls only one member, so the member that has seen it last decides.
+    private void checkImports(List<Nodes.Answer<NodeReport>> answers) {
+        Map<String, Long> stalled = new TreeMap<>();
+        answers.stream()
+                .map(Nodes.Answer::value)
+                .filter(Objects::nonNull)
+                .flatMap(report -> report.getTenantsList().stream())
+                .filter(tenant -> tenant.getBackup().getState() == TenantBackup.State.ARRIVING)
+                .forEach(tenant ->
+                        stalled.merge(
+                                tenant.getName(),
+                                tenant.getBackup().getStalledSeconds(),
+                                Math::min));
+        stalled.forEach((tenant, seconds) -> {
+            if (seconds > STALLED_SECONDS_MAX) {
+                warning(
+                        "The standby or restore of tenant %s has made no progress for %s."
+                                .formatted(tenant, Durations.format(Duration.ofSeconds(seconds))),
+                        "Run its `lattice backup follow` or `lattice backup restore` again, and read its output.");
+            }
+        });
     }
 
     private void checkVersions() {

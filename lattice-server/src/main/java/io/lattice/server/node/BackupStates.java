@@ -1,6 +1,7 @@
 package io.lattice.server.node;
 
 import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.gateway.admin.ImportProgress;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.observability.BackupState;
@@ -15,10 +16,11 @@ final class BackupStates {
     ///
     /// @throws io.lattice.statemachine.apply.StoreUnavailableException while a snapshot is being
     ///     installed
-    static BackupState of(HostedTenant tenant, BackupConfig config) {
+    static BackupState of(HostedTenant tenant, BackupConfig config, ImportProgress imports) {
         Keyspace state = tenant.state();
         if (state.isArriving()) {
-            return new BackupState.Arriving(state.markedSecond());
+            return new BackupState.Arriving(
+                    state.markedSecond(), imports.lastSecond(tenant.tenant().name()));
         }
         BackupState.Hold hold =
                 new BackupState.Hold(

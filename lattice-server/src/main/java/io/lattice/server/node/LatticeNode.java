@@ -208,6 +208,7 @@ public final class LatticeNode {
                         groups,
                         tenants,
                         manifests,
+                        access.adminParts().backups().imports(),
                         BuildVersion.lattice(),
                         MaintenanceService.ETCD_VERSION);
         this.status = new NodeStatus(groups, tenants, manifests.source());

@@ -1,6 +1,7 @@
 package io.lattice.server.node;
 
 import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.gateway.admin.ImportProgress;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.MemberIds;
@@ -71,6 +72,7 @@ final class NodeObserver implements AutoCloseable {
     private final HostedGroups groups;
     private final LiveTenants tenants;
     private final Manifests manifests;
+    private final ImportProgress imports;
     private final String version;
     private final String etcdVersion;
     private final ScheduledExecutorService scheduler =
@@ -112,12 +114,14 @@ final class NodeObserver implements AutoCloseable {
             HostedGroups groups,
             LiveTenants tenants,
             Manifests manifests,
+            ImportProgress imports,
             String version,
             String etcdVersion) {
         this.config = config;
         this.groups = groups;
         this.tenants = tenants;
         this.manifests = manifests;
+        this.imports = imports;
         this.version = version;
         this.etcdVersion = etcdVersion;
     }
@@ -452,7 +456,7 @@ final class NodeObserver implements AutoCloseable {
                 tenant.meter().throttled(),
                 view.keyspaces().get(tenant.keyspace()).markedSecond(),
                 alarms(view.alarms(tenant.keyspace())),
-                BackupStates.of(new HostedTenant(tenant, group.raft()), config.backup()));
+                BackupStates.of(new HostedTenant(tenant, group.raft()), config.backup(), imports));
     }
 
     private static Map<String, Long> alarms(List<AlarmMember> standing) {

@@ -28,6 +28,7 @@ import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.ReadView;
 import java.io.File;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -224,12 +225,17 @@ final class NodeReports implements NodeViews.Source {
         }
         tenants.sort(
                 Comparator.comparing((TenantReport tenant) -> !tenant.getName().equals(own))
-                        .thenComparing(tenant ->
-                                tenant.getAlarmsCount() == 0
-                                        && tenant.getBackup().getState()
-                                                != TenantBackup.State.FAILING));
+                        .thenComparing(tenant -> !needsWatching(tenant)));
         int listed = Math.min(tenants.size(), TENANTS_MAX);
         report.addAllTenants(tenants.subList(0, listed)).setMoreTenants(tenants.size() - listed);
+    }
+
+    /// Returns whether a tenant must be among the listed ones, so that the verdict can consider it.
+    private static boolean needsWatching(TenantReport tenant) {
+        TenantBackup.State backup = tenant.getBackup().getState();
+        return tenant.getAlarmsCount() > 0
+                || backup == TenantBackup.State.FAILING
+                || backup == TenantBackup.State.ARRIVING;
     }
 
     private TenantReport tenant(HostedTenant hosted) {
@@ -258,7 +264,7 @@ final class NodeReports implements NodeViews.Source {
                                 .count(KeyRange.all(keyspace), report.getRevision()));
             }
         }
-        switch (BackupStates.of(hosted, config.backup())) {
+        switch (BackupStates.of(hosted, config.backup(), parts.backups().imports())) {
             case BackupState.On on ->
                     report.getBackupBuilder()
                             .setState(on.backup().getState())
@@ -268,8 +274,11 @@ final class NodeReports implements NodeViews.Source {
                                             : 0)
                             .setLagSeconds(on.lagSeconds())
                             .setIntervalSeconds(on.interval().toSeconds());
-            case BackupState.Arriving _ ->
-                    report.getBackupBuilder().setState(TenantBackup.State.ARRIVING);
+            case BackupState.Arriving arriving ->
+                    report.getBackupBuilder()
+                            .setState(TenantBackup.State.ARRIVING)
+                            .setStalledSeconds(
+                                    Instant.now().getEpochSecond() - arriving.progressSecond());
             case BackupState.Off _, BackupState.Leftover _ -> report.clearBackup();
         }
         return report.build();

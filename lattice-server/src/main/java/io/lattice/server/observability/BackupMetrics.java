@@ -77,6 +77,10 @@ final class BackupMetrics {
                         "lattice_backup_arriving_change_timestamp_seconds",
                         "When such a tenant's newest change was made; 0 if that is not known.")
                 .add(arriving.changedSecond(), tenant);
+        family(
+                        "lattice_backup_arriving_progress_timestamp_seconds",
+                        "When this node last saw such a tenant import or be up to date, or else the node's start.")
+                .add(arriving.progressSecond(), tenant);
     }
 
     private MetricFamilies.Family family(String name, String help) {

@@ -100,6 +100,14 @@ final class ClusterSurveyTest {
         assertWarning(
                 report -> report.addNodesBuilder().setNode("n4").setResponds(true),
                 "n4 runs, but has sent no report");
+        assertWarning(
+                report ->
+                        report.addTenantsBuilder()
+                                .setName("copy")
+                                .getBackupBuilder()
+                                .setState(TenantBackup.State.ARRIVING)
+                                .setStalledSeconds(600),
+                "tenant copy has made no progress for 10m");
         assertWarning(report -> report.setVersion("2"), "different versions");
         assertWarning(report -> report.setManifestRefused(true), "has refused");
     }

@@ -58,11 +58,15 @@ public final class Importer {
 
     /// Fetches the tenant's state, and drops the records that were not sent yet.
     public void refresh() throws IOException, InterruptedException {
+        refresh(false);
+    }
+
+    /// Does the same, and tells the cluster whether the tenant has just had all that its source has.
+    void refresh(boolean caughtUp) throws IOException, InterruptedException {
         clearPart();
-        state =
-                cluster.admin(admin ->
-                        admin.describeImport(
-                                DescribeImportRequest.newBuilder().setTenant(tenant).build()));
+        DescribeImportRequest request =
+                DescribeImportRequest.newBuilder().setTenant(tenant).setCaughtUp(caughtUp).build();
+        state = cluster.admin(admin -> admin.describeImport(request));
     }
 
     /// Returns the tenant's state after the last step.

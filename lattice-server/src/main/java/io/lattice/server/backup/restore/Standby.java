@@ -44,6 +44,9 @@ public final class Standby {
 
     private @Nullable Link importedLink;
 
+    /// Whether the last poll succeeded. The next call tells the cluster, which reports a stalled standby.
+    private boolean caughtUp;
+
     /// A problem that waiting does not solve.
     private static final class StuckException extends IOException {
         private static final long serialVersionUID = 1L;
@@ -80,9 +83,11 @@ public final class Standby {
                 if (polls % POLLS_PER_TIMELINE_CHECK == 0 || !reported.isEmpty()) {
                     requireNoLaterTimeline();
                 }
+                caughtUp = true;
                 healthyNanos = System.nanoTime();
                 reported = "";
             } catch (IOException e) {
+                caughtUp = false;
                 if (e instanceof EtcdException refused && refused.is(Refusal.NOT_ARRIVING)) {
                     return;
                 }
@@ -189,7 +194,7 @@ public final class Standby {
     }
 
     private boolean isStillArriving() throws IOException, InterruptedException {
-        importer.refresh();
+        importer.refresh(caughtUp);
         return importer.isArriving();
     }
 }
