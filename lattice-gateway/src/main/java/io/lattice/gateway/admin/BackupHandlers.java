@@ -106,12 +106,21 @@ public final class BackupHandlers {
             throws InterruptedException {
         HostedTenant tenant = upgraded(request.getTenant());
         Command step = tenant.tenant().route().command().setImportStep(request.getStep()).build();
+        Residence before = tenant.state().residence();
         Outcome.Applied applied = Blocking.propose(tenant.group(), step, deadline);
-        imports.note(request.getTenant());
-        return ImportState.newBuilder()
-                .setResidence((Residence) applied.response())
-                .setRevision(applied.revision())
-                .build();
+        Residence after = (Residence) applied.response();
+        if (hasAdvanced(before, after)) {
+            imports.note(request.getTenant());
+        }
+        return ImportState.newBuilder().setResidence(after).setRevision(applied.revision()).build();
+    }
+
+    /// An importer that starts again repeats its last boundary, even if it cannot get any further.
+    private static boolean hasAdvanced(Residence before, Residence after) {
+        return before.getState() != after.getState()
+                || !before.getPosition().equals(after.getPosition())
+                || before.getChangeRevision() != after.getChangeRevision()
+                || before.getChangeSub() != after.getChangeSub();
     }
 
     private HostedTenant upgraded(String name) {

@@ -28,7 +28,7 @@ public final class CommandTls {
             builder.trustManager(TlsMaterial.authorities(ca));
         }
         if (certificate != null && key != null) {
-            TlsMaterial own = TlsMaterial.load(new TlsFiles(certificate, key, null));
+            TlsMaterial own = TlsMaterial.ofCommand(certificate, key);
             builder.keyManager(own.key(), own.chain());
         }
         return builder.build();

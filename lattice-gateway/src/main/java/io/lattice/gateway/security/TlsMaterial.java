@@ -92,6 +92,28 @@ public record TlsMaterial(
         return material;
     }
 
+    /// Reads a command's certificate and key. Like etcdctl, it leaves the dates to the server, which
+    /// may not ask for a certificate.
+    ///
+    /// @throws IOException with all problems in its message
+    static TlsMaterial ofCommand(Path certificate, Path keyFile) throws IOException {
+        List<Problem> problems = new ArrayList<>();
+        List<X509Certificate> chain = certificates(Part.CHAIN, certificate, problems);
+        @Nullable String pem = text(Part.KEY, keyFile, problems);
+        @Nullable PrivateKey key =
+                chain.isEmpty() || pem == null
+                        ? null
+                        : privateKey(
+                                pem,
+                                chain.getFirst(),
+                                new TlsFiles(certificate, keyFile, null),
+                                problems);
+        if (key == null) {
+            throw unusable(problems);
+        }
+        return new TlsMaterial(chain, key, List.of(), PeerCheck.NONE);
+    }
+
     /// Reads a file with CA certificates.
     ///
     /// @throws IOException with the problem in its message

@@ -242,6 +242,21 @@ class TlsMaterialTest {
     }
 
     @Test
+    void aCommandLeavesTheDatesToTheServerButNamesAWrongKey() throws IOException {
+        TlsFiles expired =
+                DevCertificates.createCa(
+                                directory.resolve("old"), Instant.now().minus(Duration.ofDays(700)))
+                        .createClient("x");
+
+        assertThat(CommandTls.context(expired.ca(), expired.chain(), expired.key()).isClient())
+                .isTrue();
+        assertThatThrownBy(() -> CommandTls.context(null, expired.chain(), files.key()))
+                .hasMessageContaining("not the certificate's key");
+        assertThatThrownBy(() -> CommandTls.context(directory.resolve("none"), null, null))
+                .hasMessageContaining("does not exist");
+    }
+
+    @Test
     void findsEverythingAtOnce() {
         Path none = directory.resolve("none");
 

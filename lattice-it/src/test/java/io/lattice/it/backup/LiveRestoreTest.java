@@ -18,9 +18,13 @@ import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -116,7 +120,7 @@ class LiveRestoreTest {
     }
 
     @Test
-    void aStandbyOfAnIdleSourceShowsProgressAndCanStartOver() {
+    void aStandbyOfAnIdleSourceShowsProgressAndCanStartOver() throws IOException {
         BackedUpNode node = start("idle");
         node.put("acme", "k", "one");
         node.awaitSaved("acme");
@@ -143,6 +147,31 @@ class LiveRestoreTest {
                     () -> progressSecond(node) > imported,
                     follower::logText);
         }
+        node.run(
+                        "backup",
+                        "follow",
+                        "--from",
+                        folder("idle"),
+                        "--tenant=acme",
+                        "--into=copy",
+                        "--once")
+                .orThrow();
+        double polled = progressSecond(node);
+        Await.until("the next second begins", LIMIT, () -> Instant.now().getEpochSecond() > polled);
+        addLaterTimeline(folder("idle").resolve("acme"));
+        assertThat(
+                        node.run(
+                                        "backup",
+                                        "follow",
+                                        "--from",
+                                        folder("idle"),
+                                        "--tenant=acme",
+                                        "--into=copy",
+                                        "--once")
+                                .err())
+                .contains("has begun the timeline");
+        assertThat(progressSecond(node)).isEqualTo(polled);
+
         node.run("tenant", "suspend", "copy").orThrow();
         node.run("tenant", "erase", "copy", "--yes").orThrow();
         node.run("tenant", "create", "copy").orThrow();
@@ -160,6 +189,15 @@ class LiveRestoreTest {
         node.run("tenant", "promote", "copy").orThrow();
 
         assertThat(node.get("copy", "k")).isEqualTo("two");
+    }
+
+    /// Makes a tenant's backup look as if a restored cluster had begun a second timeline.
+    private static void addLaterTimeline(Path tenant) throws IOException {
+        try (Stream<Path> timelines = Files.list(tenant)) {
+            Path first = timelines.findFirst().orElseThrow();
+            Path second = tenant.resolve("0002000000000000");
+            Command.run(LIMIT, List.of("cp", "-r", first.toString(), second.toString())).orThrow();
+        }
     }
 
     private static double progressSecond(BackedUpNode node) {

@@ -186,7 +186,7 @@ class UndoTest {
 
         String out = undo("--revision=" + mistake, "--from=" + older, "--yes").orThrow().out();
 
-        assertThat(out).contains("warning: 2 later revisions are compacted and not in the backup");
+        assertThat(out).contains("nor the backup has 2 of the later revisions");
         assertThat(contents("gap/")).containsOnlyKeys("gap/lost");
     }
 

@@ -165,6 +165,13 @@ class InspectCommandsTest {
     }
 
     @Test
+    void aCommandFromAnArgumentFilePrintsOnlyItsResult() throws IOException {
+        Path file = Files.writeString(CLUSTERS.directory("arguments"), "du --json\n");
+
+        assertThat(lattice("@" + file).orThrow().out()).startsWith("{").doesNotContain("DEBUG");
+    }
+
+    @Test
     void historyShowsDeletionsTimesAndDiffs() throws IOException {
         awaitTimes();
         ByteString key = bytes("/story/config");

@@ -48,11 +48,7 @@ final class LatticeCommand implements Runnable {
         clients.add(Subcommand.of("console", () -> new ConsoleCommand(environment)));
         clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
-        Optional<Subcommand> client =
-                clients.stream()
-                        .filter(command ->
-                                arguments.length > 0 && command.name().equals(arguments[0]))
-                        .findFirst();
+        Optional<Subcommand> client = named(clients, arguments.length == 0 ? "" : arguments[0]);
         CommandLine lattice = new CommandLine(new LatticeCommand());
         if (client.isPresent()) {
             lattice.addSubcommand(client.get().parser().get());
@@ -65,12 +61,19 @@ final class LatticeCommand implements Runnable {
                 .setErr(err)
                 .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
                 .setExecutionStrategy(parsed -> {
-                    if (client.isPresent()) {
+                    // The command's name may have come from an argument file.
+                    if (parsed.hasSubcommand()
+                            && named(clients, parsed.subcommand().commandSpec().name())
+                                    .isPresent()) {
                         Logging.errorsOnly();
                     }
                     return new CommandLine.RunLast().execute(parsed);
                 })
                 .setExecutionExceptionHandler((failure, _, _) -> Main.failed(err, failure));
+    }
+
+    private static Optional<Subcommand> named(List<Subcommand> commands, String name) {
+        return commands.stream().filter(command -> command.name().equals(name)).findFirst();
     }
 
     /// Adds every subcommand, in the order in which the help lists them.

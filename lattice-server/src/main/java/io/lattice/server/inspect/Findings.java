@@ -283,6 +283,11 @@ final class Findings {
 
     /// An importer calls only one member, so the member that has seen it last decides.
     private void checkImports(List<Nodes.Answer<NodeReport>> answers) {
+        if (view.getNodesList().stream()
+                .anyMatch(node -> node.getState() == NodeView.State.HEARD)) {
+            // That member may be one that has sent no report.
+            return;
+        }
         Map<String, Long> stalled = new TreeMap<>();
         answers.stream()
                 .map(Nodes.Answer::value)

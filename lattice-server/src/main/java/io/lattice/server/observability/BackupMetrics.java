@@ -79,7 +79,7 @@ final class BackupMetrics {
                 .add(arriving.changedSecond(), tenant);
         family(
                         "lattice_backup_arriving_progress_timestamp_seconds",
-                        "When this node last saw such a tenant import or be up to date, or else the node's start.")
+                        "The time of such a tenant's last import or successful poll on this node; the node's start time if there was none.")
                 .add(arriving.progressSecond(), tenant);
     }
 

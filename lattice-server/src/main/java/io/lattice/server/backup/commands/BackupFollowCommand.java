@@ -81,8 +81,7 @@ final class BackupFollowCommand implements Callable<Integer> {
                                 progress);
             }
             Standby standby = new Standby(archive, importer, timelineId != null, out);
-            if (once && standby.catchUp()) {
-                standby.requireNoLaterTimeline();
+            if (once && standby.followOnce()) {
                 return ExitCode.OK;
             }
             standby.follow();

@@ -106,8 +106,18 @@ public final class Standby {
         }
     }
 
+    /// Imports all that the backup has now. Returns false if the tenant has been promoted.
+    public boolean followOnce() throws IOException, InterruptedException {
+        if (!catchUp()) {
+            return false;
+        }
+        requireNoLaterTimeline();
+        importer.refresh(true);
+        return true;
+    }
+
     /// Checks that no cluster has left the followed timeline, unless the user has chosen that.
-    public void requireNoLaterTimeline() throws IOException, InterruptedException {
+    private void requireNoLaterTimeline() throws IOException, InterruptedException {
         for (TimelineId other : Catalog.timelineIds(archive.store(), timeline.tenant())) {
             // A promoted standby may write its own backup to the same location.
             if (!chosen
@@ -124,7 +134,7 @@ public final class Standby {
     }
 
     /// Imports the segments that the tenant lacks. Returns false if the tenant has been promoted.
-    public boolean catchUp() throws IOException, InterruptedException {
+    private boolean catchUp() throws IOException, InterruptedException {
         if (!isStillArriving()) {
             return false;
         }

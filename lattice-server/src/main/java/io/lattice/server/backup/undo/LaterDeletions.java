@@ -33,7 +33,7 @@ final class LaterDeletions {
     private long skipped;
 
     /// The tenant's own backup.
-    record Saved(ObjectStore store, Timeline timeline) {}
+    record Saved(ObjectStore store, TimelineId timeline) {}
 
     /// Creates a reader.
     ///
@@ -68,7 +68,7 @@ final class LaterDeletions {
     @Nullable String warning() {
         return skipped == 0
                 ? null
-                : "%d later revisions are compacted and not in the backup, so a key that was created and deleted again in them is restored"
+                : "neither the history nor the backup has %d of the later revisions, so a key that was created and deleted again there would be restored"
                         .formatted(skipped);
     }
 
@@ -93,11 +93,13 @@ final class LaterDeletions {
 
     /// Reads the revisions before `end`, and skips those that the backup lacks.
     private void readBackup(Saved backup, long end, Consumer<ByteString> keys) throws IOException {
-        for (ObjectName.Segment segment : backup.timeline().segments()) {
-            if (next < end
-                    && segment.first() < end
-                    && segment.hasChanges()
-                    && segment.revision() >= next) {
+        if (next >= end) {
+            return;
+        }
+        // Segments may have been added since the undo began.
+        for (ObjectName.Segment segment :
+                Timeline.list(backup.store(), backup.timeline()).segments()) {
+            if (segment.first() < end && segment.hasChanges() && segment.revision() >= next) {
                 skipTo(segment.first());
                 readSegment(backup, segment, keys);
             }
@@ -107,7 +109,7 @@ final class LaterDeletions {
 
     private void readSegment(Saved backup, ObjectName.Segment segment, Consumer<ByteString> keys)
             throws IOException {
-        TimelineId timeline = backup.timeline().id();
+        TimelineId timeline = backup.timeline();
         try {
             var _ =
                     Segments.read(

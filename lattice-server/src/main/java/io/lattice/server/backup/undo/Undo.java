@@ -175,7 +175,7 @@ public final class Undo {
             }
             try (ScratchCopy copy = archive.copy(restore, oldestRead(goal, revision), progress)) {
                 KeyHistory past = new BackupHistory(copy.view(), copy.keyspace());
-                var saved = new LaterDeletions.Saved(archive.store(), listed.getFirst());
+                var saved = new LaterDeletions.Saved(archive.store(), restore.timeline());
                 LaterDeletions later =
                         own ? new LaterDeletions(cluster, prefix, saved, progress) : null;
                 return from(past, later, "the backup", goal, revision, tenant);
