@@ -11,6 +11,9 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.watch.WatchRecorder;
+import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.BackupStatusRequest;
+import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.mvccpb.KeyValue;
 import java.io.IOException;
@@ -58,6 +61,7 @@ class ConsoleTest {
                                         + "[backup]\nto = \"%s\"\n"
                                                 .formatted(CLUSTERS.directory("backup"))),
                         3);
+        awaitTimes();
         data = new SampleData(cluster.client(1));
         data.fill();
         console =
@@ -65,6 +69,20 @@ class ConsoleTest {
                         cluster, CLUSTERS.directory("console").resolve("console.log"), "--write");
         browser = new Browser(CLUSTERS.directory("profile"));
         browser.open(console.link().toString());
+    }
+
+    /// Revisions have times from the feature level on that also allows backups.
+    private static void awaitTimes() {
+        var admin = AdminGrpc.newBlockingStub(cluster.client(1).channel());
+        Await.until(
+                "revisions get times",
+                Duration.ofMinutes(1),
+                () ->
+                        admin.backupStatus(BackupStatusRequest.getDefaultInstance())
+                                        .getTenants(0)
+                                        .getState()
+                                != TenantBackup.State.WAITING_FOR_UPGRADE,
+                cluster::logTails);
     }
 
     @AfterAll
@@ -125,6 +143,9 @@ class ConsoleTest {
                             .setKey(bytes("/services/"))
                             .setRangeEnd(bytes("/services0")));
 
+            browser.see("Slowest");
+            // The legends show a dash until the charts have their first sample.
+            browser.awaitGone("–");
             visit("Overview", "g1 leader", "n3", "Latency");
             visit("Changes", "updated 1 key", "/services/api/instance-00", "Live");
             visit(
