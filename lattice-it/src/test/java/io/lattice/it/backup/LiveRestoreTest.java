@@ -124,14 +124,7 @@ class LiveRestoreTest {
         BackedUpNode node = start("idle");
         node.put("acme", "k", "one");
         node.awaitSaved("acme");
-        List<String> follow =
-                node.connected(
-                        "backup",
-                        "follow",
-                        "--from",
-                        folder("idle"),
-                        "--tenant=acme",
-                        "--into=copy");
+        List<String> follow = followIntoCopy(node, "acme");
 
         try (ServerProcess follower =
                 ServerProcess.start("follow", follow, Map.of(), CLUSTERS.directory("idle.log"))) {
@@ -147,29 +140,11 @@ class LiveRestoreTest {
                     () -> progressSecond(node) > imported,
                     follower::logText);
         }
-        node.run(
-                        "backup",
-                        "follow",
-                        "--from",
-                        folder("idle"),
-                        "--tenant=acme",
-                        "--into=copy",
-                        "--once")
-                .orThrow();
+        followOnce(node, "acme").orThrow();
         double polled = progressSecond(node);
         Await.until("the next second begins", LIMIT, () -> Instant.now().getEpochSecond() > polled);
         addLaterTimeline(folder("idle").resolve("acme"));
-        assertThat(
-                        node.run(
-                                        "backup",
-                                        "follow",
-                                        "--from",
-                                        folder("idle"),
-                                        "--tenant=acme",
-                                        "--into=copy",
-                                        "--once")
-                                .err())
-                .contains("has begun the timeline");
+        assertThat(followOnce(node, "acme").err()).contains("has begun the timeline");
         assertThat(progressSecond(node)).isEqualTo(polled);
 
         node.run("tenant", "suspend", "copy").orThrow();
@@ -177,18 +152,21 @@ class LiveRestoreTest {
         node.run("tenant", "create", "copy").orThrow();
         node.put("default", "k", "two");
         node.awaitSaved("default");
-        node.run(
-                        "backup",
-                        "follow",
-                        "--from",
-                        folder("idle"),
-                        "--tenant=default",
-                        "--into=copy",
-                        "--once")
-                .orThrow();
+        followOnce(node, "default").orThrow();
         node.run("tenant", "promote", "copy").orThrow();
 
         assertThat(node.get("copy", "k")).isEqualTo("two");
+    }
+
+    private static List<String> followIntoCopy(BackedUpNode node, String tenant) {
+        return node.connected(
+                "backup", "follow", "--from", folder("idle"), "--tenant=" + tenant, "--into=copy");
+    }
+
+    private static Command.Result followOnce(BackedUpNode node, String tenant) {
+        List<String> command = followIntoCopy(node, tenant);
+        command.add("--once");
+        return Command.run(LIMIT, command);
     }
 
     /// Makes a tenant's backup look as if a restored cluster had begun a second timeline.

@@ -10,6 +10,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.DescribeHistoryRequest;
+import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -104,6 +106,20 @@ public final class EtcdClient implements AutoCloseable {
                 request.apply(
                         AdminGrpc.newBlockingStub(channel)
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    }
+
+    /// Describes the history of the client's tenant.
+    public DescribeHistoryResponse history() throws IOException, InterruptedException {
+        return history(0);
+    }
+
+    /// Describes that history, with the revision that the tenant had at a time.
+    ///
+    /// @param second the time in seconds since 1970, or 0 for none
+    public DescribeHistoryResponse history(long second) throws IOException, InterruptedException {
+        DescribeHistoryRequest request =
+                DescribeHistoryRequest.newBuilder().setSecond(second).build();
+        return admin(admin -> admin.describeHistory(request));
     }
 
     /// Calls Lattice's own `Inspect` service.

@@ -5,7 +5,6 @@ import com.google.common.primitives.Longs;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
-import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.console.ChangesQuery;
 import io.lattice.proto.console.ConsoleSession;
@@ -180,10 +179,7 @@ final class ConsoleCalls {
         } catch (IllegalArgumentException e) {
             throw CallRefusedException.bad(e.getMessage() + ", or a revision", e);
         }
-        DescribeHistoryResponse history =
-                cluster.admin(admin ->
-                        admin.describeHistory(
-                                DescribeHistoryRequest.newBuilder().setSecond(second).build()));
+        DescribeHistoryResponse history = cluster.history(second);
         if (history.hasSetback()) {
             throw new IOException(Moments.describe(history.getSetback()));
         }

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.client.EtcdClient;
@@ -25,9 +24,7 @@ public final class Deletions {
     /// Prints the largest deletions below a prefix, newest first. Of equal ones, it prefers the newer.
     public static void list(EtcdClient cluster, Prefix prefix, PrintWriter out)
             throws IOException, InterruptedException {
-        DescribeHistoryResponse history =
-                cluster.admin(admin ->
-                        admin.describeHistory(DescribeHistoryRequest.getDefaultInstance()));
+        DescribeHistoryResponse history = cluster.history();
         long first = Math.max(history.getCompactRevision(), Revision.EMPTY);
         Queue<Deletion> largest = largest(cluster, prefix, first, history.getRevision());
         out.println(

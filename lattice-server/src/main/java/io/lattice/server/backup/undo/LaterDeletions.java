@@ -1,8 +1,6 @@
 package io.lattice.server.backup.undo;
 
 import com.google.protobuf.ByteString;
-import io.lattice.proto.admin.DescribeHistoryRequest;
-import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.server.backup.format.ObjectName;
@@ -47,12 +45,12 @@ final class LaterDeletions {
 
     /// Passes at least the keys with the prefix that were deleted after a revision.
     void after(long revision, Consumer<ByteString> keys) throws IOException, InterruptedException {
-        long last = history().getRevision();
+        long last = cluster.history().getRevision();
         progress.begin("reading later changes", last - revision);
         next = revision + 1;
         while (next <= last) {
             if (saved != null) {
-                readBackup(saved, history().getCompactRevision(), keys);
+                readBackup(saved, cluster.history().getCompactRevision(), keys);
             }
             try {
                 readHistory(last, keys);
@@ -70,11 +68,6 @@ final class LaterDeletions {
                 ? null
                 : "neither the history nor the backup has %d of the later revisions, so a key that was created and deleted again there would be restored"
                         .formatted(skipped);
-    }
-
-    private DescribeHistoryResponse history() throws IOException, InterruptedException {
-        return cluster.admin(
-                admin -> admin.describeHistory(DescribeHistoryRequest.getDefaultInstance()));
     }
 
     private void readHistory(long last, Consumer<ByteString> keys)

@@ -3,7 +3,6 @@ package io.lattice.server.backup.undo;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
-import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest.FilterType;
 import io.lattice.proto.etcdserverpb.WatchProgressRequest;
@@ -81,9 +80,7 @@ final class PastChanges implements Sequence<KeyValue> {
                 }
                 cluster.leave();
                 // This waits for an endpoint that responds. Opening a stream would not.
-                var _ =
-                        cluster.admin(admin ->
-                                admin.describeHistory(DescribeHistoryRequest.getDefaultInstance()));
+                var _ = cluster.history();
             }
         }
         return received.poll();

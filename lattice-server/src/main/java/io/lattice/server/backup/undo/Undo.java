@@ -1,6 +1,5 @@
 package io.lattice.server.backup.undo;
 
-import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
@@ -60,9 +59,7 @@ public final class Undo {
     public Plan plan(Goal goal, @Nullable Backup backup, @Nullable String timeline)
             throws IOException, InterruptedException {
         long second = goal instanceof Goal.BackToTime time ? time.second() : 0;
-        DescribeHistoryRequest request =
-                DescribeHistoryRequest.newBuilder().setSecond(second).build();
-        DescribeHistoryResponse live = cluster.admin(admin -> admin.describeHistory(request));
+        DescribeHistoryResponse live = cluster.history(second);
         String tenant = live.getTenant();
         if (timeline != null && !timeline.equals(live.getTimeline())) {
             // The cluster's revisions and times say nothing about another timeline.
