@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
 ///   during which the machine stalls;
 /// - the order of leases and of a lease's keys.
 final class ReplyComparison {
-    private static final int HELD_BYTES_MAX = 512 << 10;
+    /// The size from which Lattice may shorten a chunk. Its limit is 512 KiB of stored records,
+    /// which are a little larger than the same key-values in a response.
+    private static final int HELD_BYTES_MAX = 508 << 10;
 
     private static final long MAX_TTL_DIFFERENCE_SECONDS = 5;
 

@@ -124,6 +124,7 @@ public final class RangeReader {
         long fetchLimit = fetchLimit(request);
         List<Found> found = new ArrayList<>();
         long[] bytes = {0};
+        boolean sorted = isSorted(request);
         scan(
                 reader,
                 request,
@@ -131,6 +132,10 @@ public final class RangeReader {
                 (key, record) -> {
                     byte[] needed = needed(record, request);
                     found.add(new Found(key, needed));
+                    if (found.size() == fetchLimit && !sorted) {
+                        // This key only shows that there are more, so its value is never sent.
+                        return false;
+                    }
                     bytes[0] +=
                             key.length
                                     + (request.getKeysOnly()

@@ -72,6 +72,16 @@ final class RangeChunksTest {
     }
 
     @Test
+    void theSizeOfTheKeyAfterAChunkDoesNotShortenTheChunk() {
+        driver.apply(command(put("k010", "v".repeat(50_000))));
+
+        List<RangeResponse> chunks = stream(range("k", "l"), 10_000);
+
+        assertThat(chunks.getFirst().getKvsCount()).isEqualTo(10);
+        assertThat(chunks.stream().mapToInt(RangeResponse::getKvsCount).sum()).isEqualTo(KEYS);
+    }
+
+    @Test
     void onlyTheLastChunkHasHeaderMoreAndCount() {
         List<RangeResponse> chunks =
                 stream(range("k", "l").toBuilder().setLimit(15).build(), LARGE);
