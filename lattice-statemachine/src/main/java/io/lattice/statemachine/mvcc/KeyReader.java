@@ -1,5 +1,6 @@
 package io.lattice.statemachine.mvcc;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the keys of one keyspace (one tenant's keys) at a given revision. Keys are passed as
@@ -31,15 +32,14 @@ public interface KeyReader {
     void scan(KeyRange range, long revision, Sink sink);
 
     /// Scans like [#scan], but may omit the values that take a further lookup. Such a record
-    /// supports [RecordCodec#valueBytes] and the accessors of its header. [#withValue] completes
-    /// it.
+    /// supports [RecordCodec#valueBytes] and the accessors of its header. [#withValues] completes it.
     default void scanWithoutValues(KeyRange range, long revision, Sink sink) {
         scan(range, revision, sink);
     }
 
-    /// Returns the whole record for one that [#scanWithoutValues] has found.
-    default byte[] withValue(byte[] key, byte[] record) {
-        return record;
+    /// Completes the records that [#scanWithoutValues] has found, and keeps their order.
+    default List<KeyRecord> withValues(List<KeyRecord> found) {
+        return found;
     }
 
     /// Scans the newest records for a caller that needs only their headers: values may be missing.

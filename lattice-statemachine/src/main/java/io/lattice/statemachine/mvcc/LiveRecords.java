@@ -1,10 +1,15 @@
 package io.lattice.statemachine.mvcc;
 
+import com.google.common.collect.Lists;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
+import io.lattice.statemachine.storage.StoreSnapshot;
 import io.lattice.statemachine.storage.WriteBuffer;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the latest record of each key in RocksDB's `current` column family. A record is
@@ -21,6 +26,9 @@ final class LiveRecords {
     static final int OUT_OF_LINE_BYTES = 1 << 10;
 
     private static final int STORED_BYTES = RecordCodec.HEADER_BYTES + Integer.BYTES;
+
+    /// The most values that are read in one call, for which RocksDB holds them in native memory.
+    private static final int BATCH_RECORDS = 512;
 
     private LiveRecords() {}
 
@@ -79,12 +87,44 @@ final class LiveRecords {
         if (!RecordCodec.isMarked(stored)) {
             return stored;
         }
-        byte[] event =
-                StoredKeys.eventAt(
-                        store,
-                        KeyCodec.keyspaceOf(key),
-                        RecordCodec.modRevision(stored),
-                        RecordCodec.modSub(stored));
+        return joined(stored, store.get(Family.EVENTS, eventKey(key, stored)));
+    }
+
+    /// Returns the whole records for what `current` holds, in the same order. RocksDB reads a batch
+    /// of values faster than it reads each by itself, because they share the searches of its indexes.
+    static List<KeyRecord> whole(StoreSnapshot store, List<KeyRecord> found) {
+        List<KeyRecord> whole = new ArrayList<>(found.size());
+        for (List<KeyRecord> batch : Lists.partition(found, BATCH_RECORDS)) {
+            List<byte[]> eventKeys = new ArrayList<>();
+            for (KeyRecord each : batch) {
+                if (RecordCodec.isMarked(each.record())) {
+                    eventKeys.add(eventKey(each.key(), each.record()));
+                }
+            }
+            Iterator<byte @Nullable []> events = store.getAll(Family.EVENTS, eventKeys).iterator();
+            for (KeyRecord each : batch) {
+                whole.add(
+                        RecordCodec.isMarked(each.record())
+                                ? new KeyRecord(each.key(), joined(each.record(), events.next()))
+                                : each);
+            }
+        }
+        return whole;
+    }
+
+    private static byte[] eventKey(byte[] key, byte[] stored) {
+        return KeyCodec.event(
+                KeyCodec.keyspaceOf(key),
+                RecordCodec.modRevision(stored),
+                RecordCodec.modSub(stored));
+    }
+
+    /// Joins a stored header with the value in the event that wrote it.
+    private static byte[] joined(byte[] stored, byte @Nullable [] event) {
+        if (event == null) {
+            throw StoredKeys.missingEvent(
+                    RecordCodec.modRevision(stored), RecordCodec.modSub(stored));
+        }
         return RecordCodec.unmarked(
                 EventCodec.record(event, stored, RecordCodec.valueBytes(stored)));
     }

@@ -420,8 +420,8 @@ public final class ReadView implements AutoCloseable {
         }
 
         @Override
-        public byte[] withValue(byte[] key, byte[] record) {
-            return LiveRecords.whole(snapshot::get, key, record);
+        public List<KeyRecord> withValues(List<KeyRecord> found) {
+            return LiveRecords.whole(snapshot, found);
         }
 
         @Override

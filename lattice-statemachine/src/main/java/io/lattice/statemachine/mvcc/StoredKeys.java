@@ -138,9 +138,13 @@ final class StoredKeys {
     static byte[] eventAt(LiveRecords.Lookup store, int keyspace, long main, int sub) {
         byte[] event = store.get(Family.EVENTS, KeyCodec.event(keyspace, main, sub));
         if (event == null) {
-            throw new DamagedStoreException("the change at " + main + "." + sub + " is missing");
+            throw missingEvent(main, sub);
         }
         return event;
+    }
+
+    static DamagedStoreException missingEvent(long main, int sub) {
+        return new DamagedStoreException("the change at " + main + "." + sub + " is missing");
     }
 
     /// Scans the records of a range. Returns false if the sink stopped the scan.

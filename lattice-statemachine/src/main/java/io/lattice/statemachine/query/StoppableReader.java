@@ -2,7 +2,9 @@ package io.lattice.statemachine.query;
 
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
+import io.lattice.statemachine.mvcc.KeyRecord;
 import io.lattice.statemachine.txn.ForwardingReader;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /// A key reader that makes the scans of another reader cancellable. It polls a stop condition for
@@ -26,9 +28,9 @@ final class StoppableReader extends ForwardingReader {
     }
 
     @Override
-    public byte[] withValue(byte[] key, byte[] record) {
+    public List<KeyRecord> withValues(List<KeyRecord> found) {
         requireWanted();
-        return reader.withValue(key, record);
+        return reader.withValues(found);
     }
 
     private KeyReader.Sink stoppable(KeyReader.Sink sink) {

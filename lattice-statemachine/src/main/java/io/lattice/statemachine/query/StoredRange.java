@@ -4,6 +4,7 @@ import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
+import io.lattice.statemachine.mvcc.KeyRecord;
 import io.lattice.statemachine.txn.RangeReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +80,7 @@ final class StoredRange implements RangeSource {
 
     @Override
     public List<KeyValue> next(long bytesMax) {
-        List<KeyValue> made = new ArrayList<>();
+        List<KeyRecord> found = new ArrayList<>();
         long[] size = {0};
         RangeReader.scan(
                 reader,
@@ -88,17 +89,16 @@ final class StoredRange implements RangeSource {
                 (key, record) -> {
                     last = key;
                     if (RangeReader.passes(record, request)) {
-                        KeyValue keyValue = RangeReader.readKeyValue(reader, key, record, request);
-                        made.add(keyValue);
-                        size[0] += RangeSource.bytesOf(keyValue);
+                        found.add(new KeyRecord(key, record));
+                        size[0] += RangeSource.bytesOf(key, record, request);
                     }
-                    return made.size() < left && size[0] < bytesMax;
+                    return found.size() < left && size[0] < bytesMax;
                 });
-        if (made.isEmpty()) {
+        if (found.isEmpty()) {
             throw new IllegalStateException("a view of the store has changed: keys are missing");
         }
-        left -= made.size();
+        left -= found.size();
         rest = rest.behind(last);
-        return made;
+        return RangeReader.readKeyValues(reader, found, request);
     }
 }

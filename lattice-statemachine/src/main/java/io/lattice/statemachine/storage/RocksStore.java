@@ -200,6 +200,15 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
+    List<byte @Nullable []> getAll(Family family, ReadOptions options, List<byte[]> keys) {
+        try {
+            return database.multiGetAsList(
+                    options, Collections.nCopies(keys.size(), familyHandles[family.slot()]), keys);
+        } catch (RocksDBException e) {
+            throw failed("read", e);
+        }
+    }
+
     byte @Nullable [] start(Family family, ReadOptions options, byte[] key, int bytes) {
         try {
             byte[] start = new byte[bytes];

@@ -1,5 +1,6 @@
 package io.lattice.statemachine.storage;
 
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
@@ -56,6 +57,11 @@ public final class StoreSnapshot implements StoreReader {
     @Override
     public byte @Nullable [] get(Family family, byte[] key) {
         return store.get(family, options, key);
+    }
+
+    /// Returns the values of several keys in their order, with null for a key that has none.
+    public List<byte @Nullable []> getAll(Family family, List<byte[]> keys) {
+        return keys.isEmpty() ? List.of() : store.getAll(family, options, keys);
     }
 
     @Override

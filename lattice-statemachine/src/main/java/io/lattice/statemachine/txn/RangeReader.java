@@ -8,6 +8,7 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
+import io.lattice.statemachine.mvcc.KeyRecord;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,31 +25,23 @@ import org.jspecify.annotations.Nullable;
 /// filters, the limit applies to the scan. A request with a sort target but sort order NONE
 /// therefore sorts only the first limit + 1 keys.
 public final class RangeReader {
-    /// A key found by the scan.
-    private static final class Found {
-        private final byte[] key;
-        private final byte[] record;
-
-        Found(byte[] key, byte[] record) {
-            this.key = key;
-            this.record = record;
-        }
-    }
-
-    private static final Comparator<Found> BY_KEY = (a, b) -> Arrays.compareUnsigned(a.key, b.key);
-    private static final Comparator<Found> BY_VERSION =
-            (a, b) -> Long.compare(RecordCodec.version(a.record), RecordCodec.version(b.record));
-    private static final Comparator<Found> BY_CREATE =
+    private static final Comparator<KeyRecord> BY_KEY =
+            (a, b) -> Arrays.compareUnsigned(a.key(), b.key());
+    private static final Comparator<KeyRecord> BY_VERSION =
+            (a, b) ->
+                    Long.compare(RecordCodec.version(a.record()), RecordCodec.version(b.record()));
+    private static final Comparator<KeyRecord> BY_CREATE =
             (a, b) ->
                     Long.compare(
-                            RecordCodec.createRevision(a.record),
-                            RecordCodec.createRevision(b.record));
-    private static final Comparator<Found> BY_MOD =
+                            RecordCodec.createRevision(a.record()),
+                            RecordCodec.createRevision(b.record()));
+    private static final Comparator<KeyRecord> BY_MOD =
             (a, b) ->
                     Long.compare(
-                            RecordCodec.modRevision(a.record), RecordCodec.modRevision(b.record));
-    private static final Comparator<Found> BY_VALUE =
-            (a, b) -> RecordCodec.compareValues(a.record, b.record);
+                            RecordCodec.modRevision(a.record()),
+                            RecordCodec.modRevision(b.record()));
+    private static final Comparator<KeyRecord> BY_VALUE =
+            (a, b) -> RecordCodec.compareValues(a.record(), b.record());
 
     private RangeReader() {}
 
@@ -122,7 +115,7 @@ public final class RangeReader {
             return response.build();
         }
         long fetchLimit = fetchLimit(request);
-        List<Found> found = new ArrayList<>();
+        List<KeyRecord> found = new ArrayList<>();
         long[] bytes = {0};
         boolean sorted = isSorted(request);
         scan(
@@ -131,7 +124,7 @@ public final class RangeReader {
                 range,
                 (key, record) -> {
                     byte[] needed = needed(record, request);
-                    found.add(new Found(key, needed));
+                    found.add(new KeyRecord(key, needed));
                     if (found.size() == fetchLimit && !sorted) {
                         // This key only shows that there are more, so its value is never sent.
                         return false;
@@ -148,9 +141,9 @@ public final class RangeReader {
         }
         long count = found.size();
         if (counted && fetchLimit > 0 && count == fetchLimit) {
-            count += reader.count(range.behind(found.getLast().key), revision);
+            count += reader.count(range.behind(found.getLast().key()), revision);
         }
-        List<Found> kept = filter(found, request);
+        List<KeyRecord> kept = filter(found, request);
         sort(kept, request);
         return assemble(reader, response.setCount(count), kept, request);
     }
@@ -158,19 +151,16 @@ public final class RangeReader {
     private static RangeResponse assemble(
             KeyReader reader,
             RangeResponse.Builder response,
-            List<Found> found,
+            List<KeyRecord> found,
             RangeRequest request) {
         long limit = request.getLimit();
         boolean more = limit > 0 && found.size() > limit;
-        List<Found> kept = more ? found.subList(0, (int) limit) : found;
-        for (Found each : kept) {
-            response.addKvs(readKeyValue(reader, each.key, each.record, request));
-        }
-        return response.setMore(more).build();
+        List<KeyRecord> kept = more ? found.subList(0, (int) limit) : found;
+        return response.addAllKvs(readKeyValues(reader, kept, request)).setMore(more).build();
     }
 
     /// Scans a range at the request's revision. Values are omitted where that saves a lookup,
-    /// unless the request sorts by them. [#readKeyValue] reads those that the response needs.
+    /// unless the request sorts by them. [#readKeyValues] reads those that the response needs.
     public static void scan(
             KeyReader reader, RangeRequest request, KeyRange range, KeyReader.Sink sink) {
         long revision = revisionOf(reader, request);
@@ -181,11 +171,14 @@ public final class RangeReader {
         }
     }
 
-    /// Returns the key-value of a response for a record that [#scan] has found.
-    public static KeyValue readKeyValue(
-            KeyReader reader, byte[] key, byte[] record, RangeRequest request) {
-        return keyValue(
-                key, request.getKeysOnly() ? record : reader.withValue(key, record), request);
+    /// Returns the key-values of a response for the records that [#scan] has found.
+    public static List<KeyValue> readKeyValues(
+            KeyReader reader, List<KeyRecord> found, RangeRequest request) {
+        List<KeyValue> keyValues = new ArrayList<>(found.size());
+        for (KeyRecord each : request.getKeysOnly() ? found : reader.withValues(found)) {
+            keyValues.add(keyValue(each.key(), each.record(), request));
+        }
+        return keyValues;
     }
 
     /// Returns the part of a record that the response needs.
@@ -215,13 +208,13 @@ public final class RangeReader {
         return limit > 0 && limit < Long.MAX_VALUE ? limit + 1 : limit;
     }
 
-    private static List<Found> filter(List<Found> found, RangeRequest request) {
+    private static List<KeyRecord> filter(List<KeyRecord> found, RangeRequest request) {
         if (!hasRevisionFilters(request)) {
             return found;
         }
-        List<Found> kept = new ArrayList<>();
-        for (Found each : found) {
-            if (passes(each.record, request)) {
+        List<KeyRecord> kept = new ArrayList<>();
+        for (KeyRecord each : found) {
+            if (passes(each.record(), request)) {
                 kept.add(each);
             }
         }
@@ -244,12 +237,12 @@ public final class RangeReader {
         return (min == 0 || revision >= min) && (max == 0 || revision <= max);
     }
 
-    private static void sort(List<Found> found, RangeRequest request) {
+    private static void sort(List<KeyRecord> found, RangeRequest request) {
         if (!isSorted(request)) {
             return;
         }
         boolean descending = request.getSortOrder() == SortOrder.DESCEND;
-        Comparator<Found> order =
+        Comparator<KeyRecord> order =
                 switch (request.getSortTarget()) {
                     case KEY, UNRECOGNIZED -> BY_KEY;
                     case VERSION -> BY_VERSION;

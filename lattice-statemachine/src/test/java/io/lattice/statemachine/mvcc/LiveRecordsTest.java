@@ -7,12 +7,18 @@ import static io.lattice.statemachine.apply.Requests.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.StoreReader;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +45,27 @@ final class LiveRecordsTest {
                 assertThat(found.getValue().toStringUtf8())
                         .isEqualTo(key.equals("small") ? SMALL : LARGE);
             }
+        }
+    }
+
+    @Test
+    void aRangeGivesEachKeyItsOwnValueAcrossBatches() {
+        try (StoreDriver driver = StoreDriver.create(root)) {
+            // The keys are written in another order than they are read in.
+            Map<String, String> expected = new TreeMap<>();
+            List<Command> puts = new ArrayList<>();
+            for (int i = 0; i < 1_200; i++) {
+                String key = "k" + Integer.reverse(i);
+                expected.put(key, i % 3 == 0 ? key : key + LARGE);
+                puts.add(command(put(key, expected.get(key))));
+            }
+            driver.apply(puts);
+
+            RangeResponse found = driver.read(query -> query.range(KEYSPACE, range("k", "l")));
+
+            assertThat(found.getKvsList())
+                    .extracting(kv -> kv.getValue().toStringUtf8())
+                    .containsExactlyElementsOf(expected.values());
         }
     }
 
