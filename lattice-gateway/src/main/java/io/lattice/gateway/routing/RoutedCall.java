@@ -99,6 +99,9 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         }
         service = null;
         abandoned.onCancel();
+        if (pauseMs == 0) {
+            router.countDelayed();
+        }
         long now = System.nanoTime();
         boolean hasWaited =
                 TenantFence.isLasting(call.getMethodDescriptor())

@@ -46,6 +46,7 @@ public final class TenantRouter {
     private final EpochCheck epochs;
     private final MemberChoice members;
     private final ResponseMemory memory;
+    private final RoutingCounts counts;
     private final long timeoutNanos;
 
     /// The relayed calls that would not end by themselves.
@@ -65,6 +66,7 @@ public final class TenantRouter {
             EpochCheck epochs,
             MemberChoice members,
             ResponseMemory memory,
+            RoutingCounts counts,
             Duration timeout) {
         this.tenants = tenants;
         this.groups = groups;
@@ -72,6 +74,7 @@ public final class TenantRouter {
         this.epochs = epochs;
         this.members = members;
         this.memory = memory;
+        this.counts = counts;
         this.timeoutNanos = timeout.toNanos();
     }
 
@@ -117,6 +120,7 @@ public final class TenantRouter {
             Tenant tenant, ServerCall<Q, A> call, Metadata headers, Executor loop) {
         GroupServices services = groups.apply(tenant.group());
         if (services == null) {
+            counts.relayed().increment();
             ServerCallHandler<Q, A> relay =
                     (attempt, metadata) ->
                             OutgoingRelay.start(
@@ -166,6 +170,11 @@ public final class TenantRouter {
             throw outdated;
         }
         return now;
+    }
+
+    /// Counts a call that is refused for the first time.
+    void countDelayed() {
+        counts.delayed().increment();
     }
 
     long timeoutNanos() {

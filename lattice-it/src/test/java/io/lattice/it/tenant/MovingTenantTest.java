@@ -13,6 +13,8 @@ import io.grpc.stub.MetadataUtils;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.NodeSpec;
+import io.lattice.it.telemetry.Scrape;
 import io.lattice.it.watch.WatchRecorder;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.TenantBackup;
@@ -116,6 +118,18 @@ class MovingTenantTest {
             watch.events(0).forEach(event -> seen.add(event.getKv().getModRevision()));
         }
         assertThat(seen).isEqualTo(LongStream.rangeClosed(2, last).boxed().toList());
+        assertThat(metric(RELAY, "lattice_relayed_calls_total")).isPositive();
+        assertThat(
+                        IntStream.range(0, 3)
+                                .mapToDouble(node -> metric(node, "lattice_delayed_calls_total"))
+                                .sum())
+                .isPositive();
+    }
+
+    private static double metric(int node, String name) {
+        NodeSpec spec = grown.cluster().node(node);
+        return Scrape.of("http://%s:%d/metrics".formatted(spec.host(), spec.metricsPort()))
+                .value(name);
     }
 
     /// The stream's first request waits while its call is routed again, and must not get lost.

@@ -5,6 +5,7 @@ import io.lattice.server.node.ClientSockets;
 import io.lattice.server.node.LatticeNode;
 import io.lattice.server.node.ManagedNode;
 import io.lattice.server.node.MemoryBudget;
+import io.lattice.server.node.ProcessHalt;
 import java.io.IOException;
 
 /// Starts the node of this process, on the main thread.
@@ -22,7 +23,7 @@ final class NodeStarter implements NodeRunner.Starter {
     @Override
     public NodeRunner.Node start(LatticeConfig config) throws IOException, InterruptedException {
         ClassCacheCheck.warnIfUnused();
-        LatticeNode.endWithoutMemory();
+        ProcessHalt.whenMemoryRunsOut();
         LatticeNode node = ManagedNode.start(config, sockets);
         return new NodeRunner.Node() {
             @Override

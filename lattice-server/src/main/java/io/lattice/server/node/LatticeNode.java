@@ -5,7 +5,6 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.routing.RoutingTable;
-import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Limit;
@@ -19,12 +18,12 @@ import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
-import io.lattice.gateway.http.Limits;
 import io.lattice.gateway.inspect.LoadMeter;
 import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.gateway.routing.RelayService;
+import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.gateway.routing.TenantRouter;
 import io.lattice.gateway.rpc.CallLimits;
 import io.lattice.gateway.rpc.CheckedRequests;
@@ -32,7 +31,6 @@ import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
-import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftMetrics;
@@ -54,7 +52,6 @@ import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -63,8 +60,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -78,20 +73,8 @@ import org.slf4j.LoggerFactory;
 public final class LatticeNode {
     private static final Logger LOG = LoggerFactory.getLogger(LatticeNode.class);
 
-    /// The exit status of a process that halted because continuing could lose data or make replicas
-    /// diverge.
-    public static final int FATAL_EXIT_STATUS = 70;
-
-    private static final long HALT_NANOS = TimeUnit.SECONDS.toNanos(2);
-
     /// The maximum number of reads that may wait for a thread. Further reads are rejected.
     private static final int SCANS_WAITING_MAX = 10_000;
-
-    /// The timeout for a TLS handshake, and for receiving the headers of a request.
-    private static final Duration HANDSHAKE_TIME = Duration.ofSeconds(10);
-
-    /// The timeout for receiving the body of a request to the JSON gateway.
-    private static final Duration BODY_TIME = Duration.ofMinutes(1);
 
     /// The time allowed for transferring leadership to other nodes before this node stops.
     private static final Duration HAND_OVER_TIME = Duration.ofSeconds(3);
@@ -122,7 +105,7 @@ public final class LatticeNode {
     private final TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL);
     private final NodeStatus status;
     private final RequestIds requestIds = new RequestIds();
-    private final LongAdder dirtyEpochs = new LongAdder();
+    private final RoutingCounts routing = new RoutingCounts();
     private final CallMetrics calls;
     private final NodeObserver observer;
     private final ClientPort clientPort;
@@ -144,7 +127,7 @@ public final class LatticeNode {
                         TimeUnit.SECONDS,
                         new ArrayBlockingQueue<>(SCANS_WAITING_MAX),
                         Thread.ofPlatform().name("lattice-scan-", 0).daemon().factory());
-        PortTls clientTls = clientTls(config, certificates);
+        PortTls clientTls = ClientPortMapping.tls(config, certificates);
         NodeTls peerTls = RaftMapping.tls(config.cluster(), certificates);
         if (peerTls != null && config.grpc().tlsRulesForPeers()) {
             peerTls.port().restrict(config.grpc().tlsProtocols(), config.grpc().cipherSuites());
@@ -176,7 +159,7 @@ public final class LatticeNode {
                                         files.tables(),
                                         config.limits().storeThreads()),
                         config.raft().snapshotThresholdEntries(),
-                        LatticeNode::fatal);
+                        ProcessHalt::halt);
         FairExecutor fairScans = fair(scans, scanThreads, SCANS_WAITING_MAX);
         // The limit on watch streams already bounds the number of queued history reads.
         FairExecutor fairHistory = fair(watchHistory, WATCH_HISTORY_THREADS, Integer.MAX_VALUE);
@@ -195,7 +178,7 @@ public final class LatticeNode {
                                 access,
                                 passwords,
                                 scheduler,
-                                LatticeNode::fatal),
+                                ProcessHalt::halt),
                         manifests.agreed());
         access.offer(raft, groups);
         this.calls =
@@ -233,8 +216,9 @@ public final class LatticeNode {
         this.relay = new RelayService(tenants, groups::methods);
         raft.serve(relay.bindService());
         sockets.bind(config.grpc());
-        EpochCheck epochs = new EpochCheck(new RoutingTable(tenants::manifest), dirtyEpochs);
-        TenantAdmission admission = admission(epochs, clientTls);
+        EpochCheck epochs =
+                new EpochCheck(new RoutingTable(tenants::manifest), routing.dirtyEpochs());
+        TenantAdmission admission = ClientPortMapping.admission(config, tenants, epochs, clientTls);
         this.router =
                 new TenantRouter(
                         tenants,
@@ -243,6 +227,7 @@ public final class LatticeNode {
                         epochs,
                         access.members(),
                         reads.memory(),
+                        routing,
                         config.limits().requestTimeout());
         this.clientPort =
                 openClientPort(
@@ -260,21 +245,6 @@ public final class LatticeNode {
         if (backup != null) {
             backup.start();
         }
-    }
-
-    private TenantAdmission admission(EpochCheck epochs, @Nullable PortTls clientTls) {
-        return new TenantAdmission(
-                tenants,
-                epochs,
-                clientTls == null
-                        ? TenantAdmission.PlainText.ALL
-                        : config.grpc().plainBinds().isEmpty()
-                                ? TenantAdmission.PlainText.NONE
-                                : TenantAdmission.PlainText.UNLISTED,
-                clientTls != null && !clientTls.needsCertificate(),
-                new Administration(
-                        Set.copyOf(config.admin().identities()),
-                        config.tenants().defaultTenantOpen()));
     }
 
     private @Nullable Telemetry openTelemetry(
@@ -389,7 +359,7 @@ public final class LatticeNode {
                         calls,
                         () -> durations(RaftMetrics::syncs),
                         () -> durations(RaftMetrics::applies),
-                        dirtyEpochs,
+                        routing,
                         observer::links,
                         endpoints.checks()),
                 RaftMetrics::ratis,
@@ -435,18 +405,9 @@ public final class LatticeNode {
                         HostedGroup.ACCESS_POLL_MS,
                         TimeUnit.MILLISECONDS);
         LoadMeter load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
-        int connections = connectionsMax();
         return ClientPort.start(
                 listeners,
-                new Limits(
-                        connections,
-                        config.grpc().idleTimeout(),
-                        HANDSHAKE_TIME,
-                        BODY_TIME,
-                        checks.transportBytesMax(),
-                        connections < config.grpc().maxConnections()
-                                ? "the limit of open files"
-                                : "max_connections"),
+                ClientPortMapping.limits(config, checks, files, groups.all().size()),
                 services(admission, load).stream().map(checks::check).toList(),
                 audit == null
                         ? List.of(admission, load, limits)
@@ -458,81 +419,6 @@ public final class LatticeNode {
                 config.grpc().browsers(),
                 endpoints,
                 telemetry == null ? null : telemetry::exposition);
-    }
-
-    /// Returns the configured connection limit, reduced if necessary to leave enough file
-    /// descriptors for the Raft log and the stores.
-    private int connectionsMax() {
-        int stores = Math.max(1, groups.all().size());
-        int tables =
-                stores
-                        * StoreOptions.shared(
-                                        stores, files.tables(), config.limits().storeThreads())
-                                .maxOpenFiles();
-        int possible = files.clients(OpenFiles.openNow(), tables);
-        int configured = config.grpc().maxConnections();
-        if (possible < configured) {
-            LOG.warn(
-                    "this process may have {} files open (ulimit -n), so it takes {} connections of"
-                            + " clients and not {}, as listeners.grpc.max_connections says",
-                    files.limit(),
-                    possible,
-                    configured);
-        }
-        return Math.min(possible, configured);
-    }
-
-    static @Nullable PortTls clientTls(LatticeConfig config, TlsReloader certificates)
-            throws IOException {
-        TlsFiles files = config.grpc().tls();
-        if (files == null) {
-            return null;
-        }
-        PortTls.Certificates clients =
-                switch (config.grpc().clientCertificates()) {
-                    case REQUIRED -> PortTls.Certificates.NEEDED;
-                    case OPTIONAL -> PortTls.Certificates.TAKEN;
-                    case NONE -> PortTls.Certificates.NONE;
-                };
-        return certificates.follow(
-                "client port",
-                files,
-                material ->
-                        PortTls.forClients(
-                                material,
-                                clients,
-                                config.grpc().tlsProtocols(),
-                                config.grpc().cipherSuites()));
-    }
-
-    /// Makes an uncaught `OutOfMemoryError` on any thread end the process. The Java runtime does
-    /// that by itself only when the heap is exhausted.
-    public static void endWithoutMemory() {
-        Thread.setDefaultUncaughtExceptionHandler((thread, e) -> {
-            if (e instanceof OutOfMemoryError) {
-                fatal("memory has run out", e);
-            } else {
-                LOG.error("uncaught in {}", thread.getName(), e);
-            }
-        });
-    }
-
-    /// Halts the process immediately, because continuing could lose acknowledged writes or make
-    /// replicas diverge.
-    private static void fatal(String what, Throwable cause) {
-        // Logging may block, on a full disk for example, and must not keep the process alive.
-        Thread.ofPlatform()
-                .daemon()
-                .name("lattice-halt")
-                .start(() -> {
-                    LockSupport.parkNanos(HALT_NANOS);
-                    Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
-                });
-        try {
-            LOG.error("ending the process: {}", what, cause);
-        } finally {
-            Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
-        }
     }
 
     private void stopRemoved() {

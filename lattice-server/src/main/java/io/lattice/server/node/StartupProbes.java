@@ -25,7 +25,7 @@ public final class StartupProbes implements AutoCloseable {
     public StartupProbes(LatticeConfig config) throws IOException {
         TelemetryPorts ports =
                 TelemetryMapping.ports(
-                        config.telemetry(), LatticeNode.clientTls(config, certificates));
+                        config.telemetry(), ClientPortMapping.tls(config, certificates));
         this.servers = TelemetryServers.ofHealth(ports, new HealthEndpoints(new Starting()));
     }
 

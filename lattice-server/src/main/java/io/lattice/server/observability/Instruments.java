@@ -1,9 +1,9 @@
 package io.lattice.server.observability;
 
 import io.lattice.gateway.health.HealthChecks;
+import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.raft.metrics.DurationHistogram;
 import java.util.List;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /// The live counters and histograms that a running node updates and a metrics scrape reads.
@@ -11,14 +11,12 @@ import java.util.function.Supplier;
 ///
 /// @param syncs the fsync durations of the Raft log, one histogram for each open group
 /// @param applies the apply durations of committed entries, one histogram for each open group
-/// @param dirtyEpochs the number of calls rejected because their routing epoch (the version of a
-///     tenant's routing) differed from this node's
 /// @param peers the statistics of the connections to the other nodes
 /// @param health the results of this node's health checks
 public record Instruments(
         CallMetrics calls,
         Supplier<List<DurationHistogram>> syncs,
         Supplier<List<DurationHistogram>> applies,
-        LongAdder dirtyEpochs,
+        RoutingCounts routing,
         Supplier<List<Peer>> peers,
         HealthChecks health) {}

@@ -85,7 +85,15 @@ final class NodeCollector extends Collector {
         families.counter(
                 "lattice_dirty_epoch_total",
                 "Calls refused since they named another routing epoch.",
-                instruments.dirtyEpochs().sum());
+                instruments.routing().dirtyEpochs().sum());
+        families.counter(
+                "lattice_relayed_calls_total",
+                "Attempts to relay a call to a node of its tenant's group.",
+                instruments.routing().relayed().sum());
+        families.counter(
+                "lattice_delayed_calls_total",
+                "Calls that were routed again, because their tenant was moving or its group was not reached.",
+                instruments.routing().delayed().sum());
         MetricFamilies.Family lag =
                 families.labelled(
                         "lattice_replication_lag_entries",

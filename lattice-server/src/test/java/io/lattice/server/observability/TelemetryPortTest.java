@@ -10,6 +10,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
+import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.metrics.LibraryMetrics;
 import io.lattice.raft.metrics.PeerLink;
@@ -26,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,7 +55,7 @@ class TelemetryPortTest {
                                 calls,
                                 () -> List.of(syncs, DurationHistogram.ofDisk()),
                                 List::of,
-                                new LongAdder(),
+                                new RoutingCounts(),
                                 () ->
                                         List.of(
                                                 new Peer(
@@ -294,7 +294,7 @@ class TelemetryPortTest {
                                         calls,
                                         List::of,
                                         List::of,
-                                        new LongAdder(),
+                                        new RoutingCounts(),
                                         List::of,
                                         health.checks()),
                                 List::of,

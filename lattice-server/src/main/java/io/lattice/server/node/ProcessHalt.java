@@ -1,0 +1,50 @@
+package io.lattice.server.node;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Ends the process at once after an error that a node must not survive.
+public final class ProcessHalt {
+    /// The messages keep the node's logger, which operators may have named in their filters.
+    private static final Logger LOG = LoggerFactory.getLogger(LatticeNode.class);
+
+    /// The exit status of a process that halted because continuing could lose data or make replicas
+    /// diverge.
+    private static final int FATAL_EXIT_STATUS = 70;
+
+    private static final long HALT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private ProcessHalt() {}
+
+    /// Makes an uncaught `OutOfMemoryError` on any thread end the process. The Java runtime does
+    /// that by itself only when the heap is exhausted.
+    public static void whenMemoryRunsOut() {
+        Thread.setDefaultUncaughtExceptionHandler((thread, e) -> {
+            if (e instanceof OutOfMemoryError) {
+                halt("memory has run out", e);
+            } else {
+                LOG.error("uncaught in {}", thread.getName(), e);
+            }
+        });
+    }
+
+    /// Halts the process immediately, because continuing could lose acknowledged writes or make
+    /// replicas diverge.
+    static void halt(String what, Throwable cause) {
+        // Logging may block, on a full disk for example, and must not keep the process alive.
+        Thread.ofPlatform()
+                .daemon()
+                .name("lattice-halt")
+                .start(() -> {
+                    LockSupport.parkNanos(HALT_NANOS);
+                    Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
+                });
+        try {
+            LOG.error("ending the process: {}", what, cause);
+        } finally {
+            Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
+        }
+    }
+}
