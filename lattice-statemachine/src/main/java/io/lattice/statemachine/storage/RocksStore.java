@@ -202,8 +202,11 @@ public final class RocksStore implements StoreReader, AutoCloseable {
 
     List<byte @Nullable []> getAll(Family family, ReadOptions options, List<byte[]> keys) {
         try {
-            return database.multiGetAsList(
-                    options, Collections.nCopies(keys.size(), familyHandles[family.slot()]), keys);
+            return Collections.<byte @Nullable []>unmodifiableList(
+                    database.multiGetAsList(
+                            options,
+                            Collections.nCopies(keys.size(), familyHandles[family.slot()]),
+                            keys));
         } catch (RocksDBException e) {
             throw failed("read", e);
         }
