@@ -3,6 +3,7 @@ package io.lattice.gateway.admin;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.placement.Balancer;
 import io.lattice.gateway.placement.ClusterCatalog;
+import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.gateway.placement.MoveRequests;
 import io.lattice.gateway.placement.NodeChanges;
 import io.lattice.gateway.placement.TenantLifecycle;
@@ -24,6 +25,7 @@ public record AdminParts(
             GroupClient groups,
             BackupHandlers backups,
             ClusterCatalog catalog,
+            ErasureRecorder erasures,
             String defaultTenant) {
         TenantListing listing = new TenantListing(catalog);
         MoveRequests moves = new MoveRequests(catalog, groups);
@@ -32,7 +34,7 @@ public record AdminParts(
                 groups,
                 backups,
                 listing,
-                new TenantLifecycle(catalog, groups, defaultTenant),
+                new TenantLifecycle(catalog, groups, erasures, defaultTenant),
                 moves,
                 new Balancer(listing, moves, defaultTenant),
                 new NodeChanges(catalog, groups));

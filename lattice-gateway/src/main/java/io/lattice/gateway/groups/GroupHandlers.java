@@ -115,7 +115,8 @@ public final class GroupHandlers {
                     .setRevision(keyspace.revision())
                     .setStoredBytes(used ? store.keyspaceBytes(id, true) : 0)
                     .setLeases(leases)
-                    .setUsed(used);
+                    .setUsed(used)
+                    .setBackupTimeline(keyspace.backup().getTimeline());
         }
         return state.build();
     }

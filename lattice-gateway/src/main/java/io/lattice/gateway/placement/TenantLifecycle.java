@@ -21,6 +21,7 @@ import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.RefusalException;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -43,12 +44,18 @@ public final class TenantLifecycle {
     private final ClusterCatalog catalog;
     private final GroupClient groups;
     private final TenantListing listing;
+    private final ErasureRecorder erasures;
     private final String defaultTenant;
 
-    public TenantLifecycle(ClusterCatalog catalog, GroupClient groups, String defaultTenant) {
+    public TenantLifecycle(
+            ClusterCatalog catalog,
+            GroupClient groups,
+            ErasureRecorder erasures,
+            String defaultTenant) {
         this.catalog = catalog;
         this.groups = groups;
         this.listing = new TenantListing(catalog);
+        this.erasures = erasures;
         this.defaultTenant = defaultTenant;
     }
 
@@ -70,10 +77,7 @@ public final class TenantLifecycle {
         Map<String, GroupState> states =
                 catalog.survey(documents.groupNames(), _ -> List.of(keyspace));
         String group = place(request, documents, states);
-        GroupState state =
-                states.containsKey(group)
-                        ? states.get(group)
-                        : groups.describe(group, List.of(keyspace), ClusterCatalog.CALL_TIMEOUT);
+        GroupState state = states.containsKey(group) ? states.get(group) : describe(name, group);
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
         if (hasData(state) && !request.getKeepData()) {
             throw dataFound(name, group);
@@ -241,22 +245,42 @@ public final class TenantLifecycle {
     public EraseTenantResponse erase(String name, String caller) throws InterruptedException {
         requireDispensable(name, caller);
         TenantDocument document = beginErasing(name);
+        EraseTenantResponse.Builder response =
+                EraseTenantResponse.newBuilder().setBackupWarning(endBackup(name, document));
         ResidenceStep.Builder erase =
                 ResidenceStep.newBuilder().setEpoch(document.getRoutingEpoch());
         erase.getEraseBuilder().setServed(true);
         Deadline end = Blocking.deadline(ERASE_TIME);
         while (step(name, document.getGroup(), erase.build()).getLeftovers()) {
             if (end.isExpired()) {
-                return EraseTenantResponse.getDefaultInstance();
+                return response.build();
             }
         }
         erase.getEraseBuilder().setServed(false);
         List<String> unchecked = eraseCopies(name, erase.build());
         var _ = catalog.change((draft, _) -> draft.tenants().remove(name, document));
-        return EraseTenantResponse.newBuilder()
-                .setDone(true)
-                .addAllUncheckedGroups(unchecked)
-                .build();
+        return response.setDone(true).addAllUncheckedGroups(unchecked).build();
+    }
+
+    /// Records the erasure in the backup, while the group still knows the tenant's timeline. Returns
+    /// a warning or an empty string, because a backup that is away must not prevent an erasure.
+    private String endBackup(String name, TenantDocument document) throws InterruptedException {
+        String timeline = describe(name, document.getGroup()).getKeyspaces(0).getBackupTimeline();
+        try {
+            if (!timeline.isEmpty()) {
+                erasures.record(name, timeline);
+            }
+            return "";
+        } catch (IOException e) {
+            return "the backup does not know of the erasure (%s). Delete the folder %s there, or a restore of the cluster brings the tenant's data back"
+                    .formatted(e.getMessage(), name);
+        }
+    }
+
+    /// Returns the state of a group and of a tenant's keyspace in it.
+    private GroupState describe(String name, String group) throws InterruptedException {
+        return groups.describe(
+                group, List.of(StandaloneManifest.keyspace(name)), ClusterCatalog.CALL_TIMEOUT);
     }
 
     /// Marks the document, so that nobody resumes or moves a tenant that is partly erased.
@@ -266,11 +290,7 @@ public final class TenantLifecycle {
             return seen;
         }
         requireUnused(name, seen);
-        GroupState state =
-                groups.describe(
-                        seen.getGroup(),
-                        List.of(StandaloneManifest.keyspace(name)),
-                        ClusterCatalog.CALL_TIMEOUT);
+        GroupState state = describe(name, seen.getGroup());
         GroupHandlers.requireUpgraded(seen.getGroup(), state.getFeatureLevel());
         long highest = Keyspace.highestEpoch(state.getKeyspaces(0).getResidence());
         ManifestDocuments changed =

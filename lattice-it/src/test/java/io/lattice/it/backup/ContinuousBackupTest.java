@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
@@ -76,9 +77,7 @@ class ContinuousBackupTest {
                 "the compaction is saved",
                 found -> found.getMark().getCompactRevision() == 3);
         List<Long> good = node.hash("default");
-        long second = Instant.now().getEpochSecond() + 1;
-        Await.until(
-                "the next second begins", LIMIT, () -> Instant.now().getEpochSecond() >= second);
+        Instant second = awaitNextSecond();
         node.put("default", "k", "mistake");
         String timeline = node.awaitSaved("default").getMark().getTimeline();
         assertThat(node.run("backup", "status").orThrow().out())
@@ -86,9 +85,7 @@ class ContinuousBackupTest {
         assertThat(lattice("backup", "verify", "--from", folder).orThrow().out())
                 .contains("all intact; can restore revisions 2 to 4");
 
-        String printed =
-                restoreAll(
-                        node.cluster(), folder, "--at", Instant.ofEpochSecond(second).toString());
+        String printed = restoreAll(node.cluster(), folder, "--at", second.toString());
 
         assertThat(printed)
                 .contains(
@@ -123,6 +120,73 @@ class ContinuousBackupTest {
                         "--yes")
                 .orThrow();
         assertThat(folder.resolve("default").resolve(timeline)).isEmptyDirectory();
+    }
+
+    private static Command.Result erase(BackedUpNode node, String tenant) {
+        node.run("tenant", "suspend", tenant).orThrow();
+        return node.run("tenant", "erase", tenant, "--yes").orThrow();
+    }
+
+    private static Instant awaitNextSecond() {
+        Instant next = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+        Await.until("the next second begins", LIMIT, () -> !Instant.now().isBefore(next));
+        return next;
+    }
+
+    @Test
+    @Tag("faults")
+    void anErasedTenantComesBackOnlyWhenItIsAskedFor() {
+        Path folder = CLUSTERS.directory("erased-backup");
+        BackedUpNode node = start("erased", folder, "", 1);
+        node.put("default", "k", "kept");
+        node.put("acme", "k", "of the first owner");
+        node.run("tenant", "create", "other").orThrow();
+        node.run("backup", "now").orThrow();
+        awaitNextSecond();
+        Instant before = awaitNextSecond();
+        assertThat(erase(node, "acme").err()).doesNotContain("backup");
+        node.run("tenant", "create", "acme").orThrow();
+        node.run("backup", "now").orThrow();
+
+        assertThat(restoreAll(node.cluster(), folder))
+                .containsPattern("tenant acme was erased at .*, and is left out");
+
+        node.run("tenant", "create", "acme").orThrow();
+        assertThat(node.get("acme", "k")).isEmpty();
+        assertThat(node.get("default", "k")).isEqualTo("kept");
+        assertThat(lattice("backup", "list", "--from", folder).orThrow().out())
+                .contains("tenant acme was erased at");
+        node.run("backup", "restore", "--from", folder, "--tenant=acme", "--into=copy").orThrow();
+        assertThat(node.get("copy", "k")).isEqualTo("of the first owner");
+        node.awaitSaved("copy");
+
+        restoreAll(node.cluster(), folder, "--at", before.toString(), "--skip-tenant=copy");
+
+        assertThat(node.get("acme", "k")).isEqualTo("of the first owner");
+    }
+
+    @Test
+    @Tag("faults")
+    void anErasureWarnsIfTheBackupIsAwayAndIsPrunedOtherwise() throws IOException {
+        Path link = CLUSTERS.directory("erasure-link");
+        Path folder = Files.createDirectories(CLUSTERS.directory("erasure-backup"));
+        Files.createSymbolicLink(link, folder);
+        BackedUpNode node = start("erasure", link, "", 1);
+        for (String tenant : List.of("acme", "copy")) {
+            node.put(tenant, "k", "v");
+            node.awaitSaved(tenant);
+        }
+        erase(node, "acme");
+        point(link, node.cluster().node(0).config());
+
+        assertThat(erase(node, "copy").err())
+                .contains("the backup does not know of the erasure", "Not a directory");
+
+        awaitNextSecond();
+        awaitNextSecond();
+        lattice("backup", "prune", "--from", folder, "--retention=1s", "--yes").orThrow();
+        assertThat(folder.resolve("acme")).isEmptyDirectory();
+        assertThat(folder.resolve("copy")).isNotEmptyDirectory();
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.placement.ClusterCatalog;
+import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.gateway.placement.GroupMoves;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
@@ -62,7 +63,11 @@ final class ClusterAccess implements AutoCloseable {
     /// Creates the parts. On a node outside the first group of a cluster without a control plane, it
     /// blocks until the cluster has added the node.
     ClusterAccess(
-            LatticeConfig config, Manifests manifests, LiveTenants tenants, @Nullable PeerTls tls)
+            LatticeConfig config,
+            Manifests manifests,
+            LiveTenants tenants,
+            @Nullable PeerTls tls,
+            ErasureRecorder erasures)
             throws InterruptedException {
         LatticeConfig.Cluster cluster = config.cluster();
         this.config = config;
@@ -89,6 +94,7 @@ final class ClusterAccess implements AutoCloseable {
                         BackupHandlers.addTo(
                                 service, directory, Objects.toString(config.backup().to(), "")),
                         catalog,
+                        erasures,
                         config.tenants().defaultTenant());
         GroupHandlers.addTo(service);
         CatalogKeyspace.addTo(service, manifests.source());

@@ -39,6 +39,7 @@ import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.backup.shipping.BackupShipper;
+import io.lattice.server.backup.shipping.ErasureMarker;
 import io.lattice.server.config.GrpcListener;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BuildVersion;
@@ -135,7 +136,14 @@ public final class LatticeNode {
         this.manifests = Manifests.open(config, certificates);
         this.tenants = new LiveTenants(manifests.source(), config.tenants().defaultTenant());
         PeerTls dialing = RaftMapping.peerTls(config.cluster(), peerTls);
-        this.access = new ClusterAccess(config, manifests, tenants, dialing);
+        this.backup = config.backup().to() == null ? null : new BackupShipper(config.backup());
+        this.access =
+                new ClusterAccess(
+                        config,
+                        manifests,
+                        tenants,
+                        dialing,
+                        backup == null ? ErasureMarker.NONE : backup.erasures());
         Manifest manifest = manifests.source().current();
         List<Placement> placements = Placement.toOpen(config, manifest);
         this.watchHistory =
@@ -237,13 +245,8 @@ public final class LatticeNode {
         status.serving(true);
         certificates.start();
         groups.start();
-        this.backup =
-                config.backup().to() == null
-                        ? null
-                        : new BackupShipper(
-                                config.backup(), access.adminParts().directory()::hosted);
         if (backup != null) {
-            backup.start();
+            backup.start(access.adminParts().directory()::hosted);
         }
     }
 

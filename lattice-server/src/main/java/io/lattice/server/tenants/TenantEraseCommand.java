@@ -51,10 +51,10 @@ final class TenantEraseCommand extends AdminCommand {
                 "This erases tenant %s with %s of data. Type its name to go on:"
                         .formatted(tenant, Table.bytes(status.getStoredBytes())),
                 tenant);
-        EraseTenantResponse response = cluster.admin(admin -> admin.eraseTenant(named(tenant)));
+        EraseTenantResponse response = erase(cluster);
         while (!response.getDone()) {
             err().println("lattice: erasing tenant " + tenant);
-            response = cluster.admin(admin -> admin.eraseTenant(named(tenant)));
+            response = erase(cluster);
         }
         for (String group : response.getUncheckedGroupsList()) {
             err().printf(
@@ -62,5 +62,13 @@ final class TenantEraseCommand extends AdminCommand {
                             group);
         }
         say(response, "tenant " + tenant + " is erased");
+    }
+
+    private EraseTenantResponse erase(EtcdClient cluster) throws IOException, InterruptedException {
+        EraseTenantResponse response = cluster.admin(admin -> admin.eraseTenant(named(tenant)));
+        if (!response.getBackupWarning().isEmpty()) {
+            err().println("lattice: warning: " + response.getBackupWarning());
+        }
+        return response;
     }
 }

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.commands;
 
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
@@ -7,6 +8,8 @@ import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.terminal.Table;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -56,12 +59,15 @@ final class BackupListCommand implements Callable<Integer> {
                         "BASES",
                         "SEGMENTS",
                         "SIZE");
+        List<ErasureMark> erasures = new ArrayList<>();
         try (Archive archive = source.open(environment)) {
             for (String name : archive.tenants(tenant)) {
                 archive.timelines(name, null).forEach(timeline -> add(table, timeline));
+                erasures.addAll(ErasureMark.list(archive.store(), name));
             }
         }
         table.print(spec.commandLine().getOut());
+        erasures.forEach(erasure -> spec.commandLine().getOut().println(erasure.describe()));
         return ExitCode.OK;
     }
 

@@ -1,7 +1,10 @@
 package io.lattice.server.backup.commands;
 
+import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.config.BackupConfig;
@@ -31,7 +34,7 @@ import picocli.CommandLine.Spec;
         name = "prune",
         sortOptions = false,
         description = {
-            "Delete what a retention no longer needs, including old timelines that ended before it.",
+            "Delete what a retention no longer needs, including timelines that ended and tenants that were erased before it.",
             "A cluster prunes its current timelines by itself."
         })
 final class BackupPruneCommand implements Callable<Integer> {
@@ -79,11 +82,18 @@ final class BackupPruneCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         try (Archive archive = source.open(environment)) {
             List<String> paths = new ArrayList<>();
+            List<ErasureMark> erased = new ArrayList<>();
             for (String name : archive.tenants(tenant)) {
                 List<Timeline> timelines = archive.timelines(name, timelineId);
+                List<ErasureMark> erasures =
+                        timelineId == null ? erasuresUpTo(archive, name, oldestSecond) : List.of();
+                erased.addAll(erasures);
                 for (Timeline timeline : timelines) {
                     List<ObjectName> expired =
-                            timelineId != null || hasEnded(timeline, timelines, oldestSecond)
+                            timelineId != null
+                                            || hasEnded(timeline, timelines, oldestSecond)
+                                            || erasures.stream()
+                                                    .anyMatch(erasure -> erasure.ends(timeline))
                                     ? List.copyOf(timeline.objects())
                                     : timeline.expired(oldestSecond);
                     out.printf(
@@ -100,8 +110,33 @@ final class BackupPruneCommand implements Callable<Integer> {
                 delete(archive.store(), paths);
                 out.println("lattice: deleted " + paths.size() + " objects");
             }
+            if (!dryRun) {
+                for (ErasureMark erasure : erased) {
+                    forget(archive.store(), erasure, oldestSecond);
+                }
+            }
         }
         return ExitCode.OK;
+    }
+
+    private static List<ErasureMark> erasuresUpTo(Archive archive, String tenant, long oldestSecond)
+            throws IOException {
+        return ErasureMark.list(archive.store(), tenant).stream()
+                .filter(erasure -> erasure.second() < oldestSecond)
+                .toList();
+    }
+
+    /// Removes what is left of an erased tenant once its objects are deleted. The erasure goes last,
+    /// so that an interrupted prune can be run again.
+    private static void forget(ObjectStore store, ErasureMark erasure, long oldestSecond)
+            throws IOException {
+        for (TimelineId id : Catalog.timelineIds(store, erasure.timeline().tenant())) {
+            if (id.ordinal() <= erasure.timeline().ordinal()) {
+                store.discardUploads(id.toString(), Instant.ofEpochSecond(oldestSecond));
+                store.removeEmptyFolder(id.toString());
+            }
+        }
+        store.delete(erasure.path());
     }
 
     /// Returns whether a later timeline covers the whole retention.

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.commands;
 
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
@@ -196,12 +197,24 @@ final class BackupRestoreCommand implements Callable<Integer> {
         DataDirectory.requireUsable(directory);
         try (Archive archive = source.open(environment)) {
             Map<String, List<Restore>> byGroup = new TreeMap<>();
+            List<String> report = new ArrayList<>();
             for (String name : tenants(archive)) {
-                Restore restore = plan(archive, name, target, progress);
+                List<Timeline> timelines = archive.timelines(name, timelineId);
+                ErasureMark erasure =
+                        namesOneTenant() ? null : archive.erasureBefore(name, timelines, target);
+                if (erasure != null) {
+                    report.add(erasure.describe() + ", and is left out");
+                    continue;
+                }
+                Restore restore = plan(archive, name, timelines, target, progress);
                 byGroup.computeIfAbsent(
                                 singleGroup ? StandaloneManifest.GROUP : restore.group(),
                                 _ -> new ArrayList<>())
                         .add(restore);
+            }
+            if (byGroup.isEmpty()) {
+                throw new IOException(
+                        "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
             }
             if (!groups.isEmpty() && Collections.disjoint(groups, byGroup.keySet())) {
                 throw new IOException(
@@ -210,7 +223,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
             }
             byGroup.keySet().removeIf(group -> !groups.isEmpty() && !groups.contains(group));
             DataDirectory.restore(directory, byGroup, bump, progress);
-            List<String> report = new ArrayList<>();
             byGroup.forEach((group, restores) ->
                     restores.forEach(restore ->
                             report.add(
@@ -221,6 +233,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
                                             + directory)));
             return report;
         }
+    }
+
+    /// Returns whether the options ask for one tenant's data, even if that tenant was erased.
+    private boolean namesOneTenant() {
+        return tenant != null || revision != null || timelineId != null;
     }
 
     private List<String> tenants(Archive archive) throws IOException {
@@ -250,7 +267,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
                             .formatted(file));
         }
         try (Archive archive = source.open(environment)) {
-            Restore restore = plan(archive, archive.onlyTenant(tenant), target, progress);
+            String name = archive.onlyTenant(tenant);
+            Restore restore =
+                    plan(archive, name, archive.timelines(name, timelineId), target, progress);
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
                 copy.save(file, progress);
             }
@@ -258,9 +277,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
     }
 
-    private Restore plan(Archive archive, String name, RestoreTarget target, Progress progress)
+    private Restore plan(
+            Archive archive,
+            String name,
+            List<Timeline> timelines,
+            RestoreTarget target,
+            Progress progress)
             throws IOException {
-        List<Timeline> timelines = archive.timelines(name, timelineId);
         Restore restore = archive.planAmong(name, timelines, target);
         if (timelines.size() > 1) {
             progress.warn(

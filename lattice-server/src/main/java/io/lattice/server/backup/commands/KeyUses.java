@@ -1,6 +1,7 @@
 package io.lattice.server.backup.commands;
 
 import com.google.common.collect.Iterables;
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.keyring.EncryptedStore;
@@ -43,7 +44,8 @@ final class KeyUses {
 
     /// The objects of one timeline that need one key.
     ///
-    /// @param isCurrent whether the tenant has no later timeline. Nodes prune only the current one
+    /// @param isCurrent whether the tenant has no later timeline, and was not erased. Nodes prune
+    ///     only the current one
     /// @param objects at least one object, oldest first
     record Use(String keyId, Timeline timeline, boolean isCurrent, List<ObjectName> objects) {
 
@@ -79,8 +81,12 @@ final class KeyUses {
         try (ExecutorService readers = Executors.newFixedThreadPool(READERS)) {
             for (String tenant : stored.tenants(null)) {
                 List<Timeline> timelines = stored.timelines(tenant, null);
+                List<ErasureMark> erasures = ErasureMark.list(stored.store(), tenant);
                 for (Timeline timeline : timelines) {
-                    boolean isCurrent = timeline.id().equals(timelines.getLast().id());
+                    boolean isCurrent =
+                            timeline.id().equals(timelines.getLast().id())
+                                    && erasures.stream()
+                                            .noneMatch(erasure -> erasure.ends(timeline));
                     found.byKey(stored.store(), timeline, readers, progress)
                             .forEach((id, objects) ->
                                     found.uses.add(new Use(id, timeline, isCurrent, objects)));

@@ -36,10 +36,19 @@ final class Spelling {
         return "log-" + sequence(sequence);
     }
 
+    static String time(long second) {
+        return TIME.format(Instant.ofEpochSecond(second));
+    }
+
+    /// Parses what [#time] has printed.
+    ///
+    /// @throws DateTimeException if the text is not a time
+    static long second(String time) {
+        return Instant.from(TIME.parse(time)).getEpochSecond();
+    }
+
     static String end(ObjectName name) {
-        return TIME.format(Instant.ofEpochSecond(name.second()))
-                + "-"
-                + HexFormat.of().toHexDigits(name.random());
+        return time(name.second()) + "-" + HexFormat.of().toHexDigits(name.random());
     }
 
     static @Nullable ObjectName parse(String text) {
@@ -49,7 +58,7 @@ final class Spelling {
         }
         try {
             long revision = Long.parseLong(parts.group("revision"));
-            long second = Instant.from(TIME.parse(parts.group("time"))).getEpochSecond();
+            long second = second(parts.group("time"));
             int random = HexFormat.fromHexDigits(parts.group("random"));
             ObjectName name =
                     parts.group("base") != null

@@ -138,6 +138,11 @@ public final class EncryptedStore implements ObjectStore {
     }
 
     @Override
+    public void removeEmptyFolder(String folder) throws IOException {
+        plain.removeEmptyFolder(folder);
+    }
+
+    @Override
     public void discardUploads(String folder, Instant before) throws IOException {
         plain.discardUploads(folder, before);
     }

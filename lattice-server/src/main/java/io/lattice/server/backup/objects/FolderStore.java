@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -142,6 +144,15 @@ final class FolderStore implements ObjectStore {
             Files.deleteIfExists(root.resolve(path));
         } catch (IOException e) {
             throw failure("delete", root.resolve(path), e);
+        }
+    }
+
+    @Override
+    public void removeEmptyFolder(String folder) throws IOException {
+        List<Path> files = new ArrayList<>();
+        visit(folder, _ -> true, (file, _) -> files.add(file));
+        if (files.isEmpty()) {
+            delete(folder);
         }
     }
 

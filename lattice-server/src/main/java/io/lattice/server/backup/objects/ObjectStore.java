@@ -37,6 +37,9 @@ public interface ObjectStore extends Closeable {
     /// Deletes an object, if it exists.
     void delete(String path) throws IOException;
 
+    /// Removes a folder if it is empty. A bucket has no empty folders.
+    default void removeEmptyFolder(String folder) throws IOException {}
+
     /// Removes what interrupted uploads into a folder have left, if they began before a given time.
     void discardUploads(String folder, Instant before) throws IOException;
 

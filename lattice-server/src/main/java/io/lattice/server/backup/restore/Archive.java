@@ -2,6 +2,7 @@ package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.objects.Location;
@@ -81,6 +82,22 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
     public Restore plan(String tenant, @Nullable String timelineId, RestoreTarget target)
             throws IOException {
         return planAmong(tenant, timelines(tenant, timelineId), target);
+    }
+
+    /// Returns the erasure that had ended a tenant by a target, or null if the tenant existed then.
+    ///
+    /// @param timelines what [#timelines] has returned
+    public @Nullable ErasureMark erasureBefore(
+            String tenant, List<Timeline> timelines, RestoreTarget target) throws IOException {
+        for (ErasureMark erasure : ErasureMark.list(store, tenant)) {
+            // Without timelines, a prune has not finished.
+            if ((timelines.isEmpty() || erasure.ends(choose(tenant, timelines, target)))
+                    && !(target instanceof RestoreTarget.Time(var second)
+                            && second <= erasure.second())) {
+                return erasure;
+            }
+        }
+        return null;
     }
 
     /// Chooses what to restore from a listing that [#timelines] has returned.

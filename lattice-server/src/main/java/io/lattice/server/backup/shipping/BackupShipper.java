@@ -1,6 +1,7 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,13 +27,12 @@ public final class BackupShipper implements AutoCloseable {
 
     private static final Duration POLL_PAUSE = Duration.ofMillis(100);
 
-    private final Supplier<List<HostedTenant>> tenants;
     private final Schedule schedule;
     private final Continuity continuity;
     private final Destination destination;
     private final BaseThread bases;
-    private final Thread thread =
-            Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::run);
+    private final ErasureMarker erasures;
+    private volatile @Nullable Thread thread;
 
     /// The shippers of the tenants that this node leads, by name. Owned by the thread.
     private final Map<String, TenantShipper> shippers = new HashMap<>();
@@ -39,9 +40,9 @@ public final class BackupShipper implements AutoCloseable {
     /// Creates the shipper. The object store is opened when it is first needed.
     ///
     /// @param config settings that name a location
-    public BackupShipper(BackupConfig config, Supplier<List<HostedTenant>> tenants) {
+    public BackupShipper(BackupConfig config) {
         Location location = Objects.requireNonNull(config.to(), "backup.to");
-        this.tenants = tenants;
+
         this.schedule = new Schedule(config.interval(), config.retention());
         this.continuity = new Continuity(location.toString());
         this.destination =
@@ -51,17 +52,23 @@ public final class BackupShipper implements AutoCloseable {
                                 config.keyring(),
                                 false));
         this.bases = new BaseThread(destination);
+        this.erasures = new ErasureMarker(destination);
+    }
+
+    /// Returns what records the erasure of a tenant in this backup.
+    public ErasureRecorder erasures() {
+        return erasures;
     }
 
     /// Starts the thread that writes segments.
-    public void start() {
-        thread.start();
+    public void start(Supplier<List<HostedTenant>> tenants) {
+        thread = Thread.ofPlatform().name("lattice-backup").daemon().start(() -> run(tenants));
     }
 
-    private void run() {
+    private void run(Supplier<List<HostedTenant>> tenants) {
         try (GuardedCalls calls = new GuardedCalls(destination, "lattice-backup-io")) {
             while (!destination.isClosed()) {
-                poll(calls);
+                poll(tenants.get(), calls);
                 Thread.sleep(POLL_PAUSE);
             }
         } catch (InterruptedException e) {
@@ -69,9 +76,9 @@ public final class BackupShipper implements AutoCloseable {
         }
     }
 
-    private void poll(GuardedCalls calls) throws InterruptedException {
+    private void poll(List<HostedTenant> tenants, GuardedCalls calls) throws InterruptedException {
         Set<String> led = new HashSet<>();
-        for (HostedTenant tenant : tenants.get()) {
+        for (HostedTenant tenant : tenants) {
             GroupHandle group = tenant.group();
             if (group.view().isReadyLeader()
                     && group.has(FeatureLevel.BACKUPS)
@@ -95,7 +102,11 @@ public final class BackupShipper implements AutoCloseable {
     @Override
     public void close() {
         destination.close();
-        thread.interrupt();
+        Thread started = thread;
+        if (started != null) {
+            started.interrupt();
+        }
         bases.close();
+        erasures.close();
     }
 }

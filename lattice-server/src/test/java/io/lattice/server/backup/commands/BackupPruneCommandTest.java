@@ -2,6 +2,7 @@ package io.lattice.server.backup.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.TimelineId;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,5 +60,43 @@ class BackupPruneCommandTest {
 
         assertThat(replaced).exists();
         assertThat(current).exists();
+    }
+
+    private Path erasure(TimelineId timeline, long second) throws IOException {
+        return Files.createFile(backup.resolve(new ErasureMark(timeline, second).path()));
+    }
+
+    @Test
+    void aTenantThatWasErasedBeforeTheRetentionIsDeletedWithAllItsTimelines() throws IOException {
+        base(REPLACED, 250);
+        base(CURRENT, 200);
+        erasure(CURRENT, 300);
+
+        prune();
+
+        assertThat(backup.resolve("acme")).isEmptyDirectory();
+    }
+
+    @Test
+    void aTenantThatWasErasedWithinTheRetentionStays() throws IOException {
+        Path base = base(CURRENT, 200);
+        Path erasure = erasure(CURRENT, Instant.now().getEpochSecond());
+
+        prune();
+
+        assertThat(base).exists();
+        assertThat(erasure).exists();
+    }
+
+    /// An interrupted prune has left the mark, and a new tenant counts its timelines from 1 again.
+    @Test
+    void anErasureLeavesALaterTenantOfThatNameAlone() throws IOException {
+        Path later = base(REPLACED, 400);
+        Path erasure = erasure(CURRENT, 300);
+
+        prune();
+
+        assertThat(later).exists();
+        assertThat(erasure).doesNotExist();
     }
 }

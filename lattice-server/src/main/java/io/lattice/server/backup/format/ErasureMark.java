@@ -1,0 +1,77 @@
+package io.lattice.server.backup.format;
+
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Upload;
+import io.lattice.server.time.Moments;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The record that a tenant was erased. It is an object in the tenant's folder, of which only the
+/// name counts. Without it, a backup could not tell an erased tenant from an idle one.
+///
+/// @param timeline the timeline that the tenant had
+/// @param second when the tenant was erased
+public record ErasureMark(TimelineId timeline, long second) {
+
+    private static final Pattern NAME =
+            Pattern.compile("erased-(?<timeline>[0-9a-f]{16})-(?<time>\\d{8}T\\d{6}Z)");
+
+    /// Returns the erasures of the tenants that had a name, oldest first.
+    public static List<ErasureMark> list(ObjectStore store, String tenant) throws IOException {
+        List<ErasureMark> erasures = new ArrayList<>();
+        store.list(
+                tenant,
+                "",
+                entry -> {
+                    ErasureMark erasure = entry.folder() ? null : parse(tenant, entry.name());
+                    if (erasure != null) {
+                        erasures.add(erasure);
+                    }
+                });
+        erasures.sort(Comparator.comparingLong(ErasureMark::second));
+        return erasures;
+    }
+
+    private static @Nullable ErasureMark parse(String tenant, String name) {
+        Matcher parts = NAME.matcher(name);
+        if (!parts.matches()) {
+            return null;
+        }
+        try {
+            return new ErasureMark(
+                    new TimelineId(tenant, parts.group("timeline")),
+                    Spelling.second(parts.group("time")));
+        } catch (DateTimeException notAName) {
+            return null;
+        }
+    }
+
+    public void write(ObjectStore store) throws IOException {
+        try (Upload upload = store.create(path())) {
+            upload.commit();
+        }
+    }
+
+    public String path() {
+        return "%s/erased-%s-%s".formatted(timeline.tenant(), timeline.id(), Spelling.time(second));
+    }
+
+    /// Returns whether a timeline is the erased tenant's last one, or had ended before that.
+    public boolean ends(Timeline other) {
+        return other.id().equals(timeline)
+                || (other.id().ordinal() < timeline.ordinal()
+                        && other.objects().last().second() <= second);
+    }
+
+    /// Says what has happened, for an operator.
+    public String describe() {
+        return "tenant %s was erased at %s, in timeline %s"
+                .formatted(timeline.tenant(), Moments.format(second), timeline.id());
+    }
+}
