@@ -1,6 +1,7 @@
 package io.lattice.gateway.admission;
 
 import io.lattice.gateway.admission.Tenants.Caller;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class Connection {
     private final Function<Tenants, Caller> client;
+    private final Set<String> identities;
     private final boolean administrator;
 
     /// The cached result. It is immutable, so a race only causes it to be computed again.
@@ -20,10 +22,16 @@ final class Connection {
     ///
     /// @param client computes the tenants that the client may use; must return the same result for
     ///     the same input
+    /// @param identities the identities of its certificate
     /// @param administrator whether the client's certificate is in `admin.identities`
-    Connection(Function<Tenants, Caller> client, boolean administrator) {
+    Connection(Function<Tenants, Caller> client, Set<String> identities, boolean administrator) {
+        this.identities = identities;
         this.client = client;
         this.administrator = administrator;
+    }
+
+    Set<String> identities() {
+        return identities;
     }
 
     boolean isAdministrator() {

@@ -140,7 +140,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         SSLSession session = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         if (session == null) {
             return switch (plainText) {
-                case ALL -> new Connection(Tenants::insecure, false);
+                case ALL -> new Connection(Tenants::insecure, Set.of(), false);
                 case UNLISTED -> certified(Set.of(), null);
                 case NONE -> uncertified();
             };
@@ -160,11 +160,13 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         boolean administrator = administration.lists(identities);
         boolean defaultOpen = administrator || administration.defaultTenantOpen();
         return new Connection(
-                now -> now.certified(identities, serverName, defaultOpen), administrator);
+                now -> now.certified(identities, serverName, defaultOpen),
+                identities,
+                administrator);
     }
 
     private static Connection uncertified() {
-        return new Connection(Tenants::uncertified, false);
+        return new Connection(Tenants::uncertified, Set.of(), false);
     }
 
     private static @Nullable String serverName(SSLSession session) {
@@ -248,6 +250,15 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return administration.refusal(false, Tenant.current(), tenants.get()) == null
                 ? Administration.Rank.ADMINISTRATOR
                 : Administration.Rank.CLIENT;
+    }
+
+    /// Returns the identities on which the client of the call that is starting on this thread depends
+    /// as an administrator: it is one only for as long as no tenant lists them.
+    Set<String> unlistedAdministrator(ServerCall<?, ?> call) {
+        Set<String> identities = connectionOf(call).identities();
+        return rank(call) == Administration.Rank.ADMINISTRATOR && !tenants.get().lists(identities)
+                ? identities
+                : Set.of();
     }
 
     /// Returns a check for whether the call that is starting on this thread has since lost access

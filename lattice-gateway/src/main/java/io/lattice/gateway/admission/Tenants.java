@@ -86,6 +86,11 @@ public final class Tenants {
         return of(group).size() > 1;
     }
 
+    /// Returns whether any tenant lists one of a certificate's identities.
+    boolean lists(Set<String> identities) {
+        return identities.stream().anyMatch(byIdentity::containsKey);
+    }
+
     /// Returns how many tenants there are.
     public int count() {
         return byName.size();

@@ -50,7 +50,10 @@ class LiveTenantsTest {
     @Test
     void aConnectionIsSettledAnewForEachManifest() {
         Connection connection =
-                new Connection(now -> now.certified(Set.of("acme-client"), null, true), false);
+                new Connection(
+                        now -> now.certified(Set.of("acme-client"), null, true),
+                        Set.of("acme-client"),
+                        false);
         assertThat(connection.caller(tenants.get()).choose(null)).isSameAs(acme());
         assertThat(connection.caller(tenants.get())).isSameAs(connection.caller(tenants.get()));
 

@@ -66,6 +66,7 @@ public final class EtcdClient implements AutoCloseable {
     private volatile int current;
     private volatile boolean reached;
     private volatile @Nullable String token;
+    private volatile @Nullable String tenant;
 
     /// Creates a client for the given cluster.
     ///
@@ -80,6 +81,7 @@ public final class EtcdClient implements AutoCloseable {
     public EtcdClient(ClusterAddress address, Duration patience) throws IOException {
         this.patienceNanos = patience.toNanos();
         this.address = address;
+        this.tenant = address.tenant();
         this.channels = address.connect();
     }
 
@@ -108,7 +110,7 @@ public final class EtcdClient implements AutoCloseable {
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
     }
 
-    /// Describes the history of the client's tenant.
+    /// Describes the history of the client's tenant, and stays with that tenant; see [#stayWith].
     public DescribeHistoryResponse history() throws IOException, InterruptedException {
         return history(0);
     }
@@ -119,7 +121,17 @@ public final class EtcdClient implements AutoCloseable {
     public DescribeHistoryResponse history(long second) throws IOException, InterruptedException {
         DescribeHistoryRequest request =
                 DescribeHistoryRequest.newBuilder().setSecond(second).build();
-        return admin(admin -> admin.describeHistory(request));
+        DescribeHistoryResponse history = admin(admin -> admin.describeHistory(request));
+        stayWith(history.getTenant());
+        return history;
+    }
+
+    /// Names a tenant in all further calls. If the certificate is then given to another tenant, they
+    /// fail instead of reaching that one.
+    public void stayWith(String name) {
+        if (!name.isEmpty()) {
+            tenant = name;
+        }
     }
 
     /// Calls Lattice's own `Inspect` service.
@@ -222,9 +234,9 @@ public final class EtcdClient implements AutoCloseable {
 
     private Channel authorized(ManagedChannel channel, boolean withLeader) {
         Metadata headers = new Metadata();
-        String tenant = address.tenant();
-        if (tenant != null) {
-            headers.put(TENANT, tenant);
+        String named = tenant;
+        if (named != null) {
+            headers.put(TENANT, named);
         }
         ClusterAddress.Login login = address.login();
         String held = token;

@@ -72,7 +72,7 @@ public final class ConsoleCommand implements Callable<Integer> {
         try (EtcdClient cluster = new EtcdClient(address, PATIENCE);
                 Nodes nodes = new Nodes(address);
                 Edits edits = new Edits(cluster, Undo.workDirectory(environment))) {
-            requireService(nodes);
+            cluster.stayWith(tenantOf(nodes));
             try (ConsoleServer server =
                     ConsoleServer.start(
                             port, new ConsoleCalls(cluster, nodes, write ? edits : null))) {
@@ -87,15 +87,17 @@ public final class ConsoleCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /// Fails against an etcd or an older Lattice. The page shows all other failures, and a user who
-    /// is not root can still read keys.
-    private static void requireService(Nodes nodes) throws IOException {
+    /// Returns the caller's tenant, or an empty string if the nodes do not say. It fails against an
+    /// etcd or an older Lattice. The page shows all other failures, and a user who is not root can
+    /// still read keys.
+    private static String tenantOf(Nodes nodes) throws IOException {
         try {
-            var _ = ClusterSurvey.of(nodes);
+            return ClusterSurvey.of(nodes).getTenant();
         } catch (EtcdException e) {
             if (!e.is(Refusal.PERMISSION_DENIED)) {
                 throw e.explained();
             }
+            return "";
         }
     }
 }

@@ -9,6 +9,7 @@ import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.gateway.admission.LockoutGuard;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.TenantAdmission;
@@ -388,7 +389,10 @@ public final class LatticeNode {
                         load,
                         new NodeReports(config, groups, manifests, access.adminParts(), observer));
         return Stream.concat(
-                        EtcdServices.API.stream().map(router::route).map(views::serve),
+                        EtcdServices.API.stream()
+                                .map(router::route)
+                                .map(views::serve)
+                                .map(new LockoutGuard(admission)::guard),
                         Stream.of(health.getHealthService().bindService()))
                 .toList();
     }
