@@ -149,7 +149,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 .values()
                 .forEach(other ->
                         other.getTenantsList()
-                                .forEach(tenant -> found.putIfAbsent(tenant.getTenant(), tenant)));
+                                .forEach(tenant ->
+                                        found.putIfAbsent(
+                                                tenant.getTenant(),
+                                                other.getTarget().isEmpty()
+                                                                && !own.getTarget().isEmpty()
+                                                        ? withoutTarget(tenant)
+                                                        : tenant)));
         BackupStatusResponse.Builder response = own.toBuilder().clearTenants();
         for (Tenant tenant : all) {
             TenantBackup backup = found.get(tenant.name());
@@ -160,6 +166,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             }
         }
         return response.build();
+    }
+
+    /// Returns the state of a tenant whose node has no `backup.to`. Its mark cannot show that.
+    private static TenantBackup withoutTarget(TenantBackup tenant) {
+        if (tenant.getState() == TenantBackup.State.ARRIVING) {
+            return tenant;
+        }
+        TenantBackup.Builder failing = tenant.toBuilder().setState(TenantBackup.State.FAILING);
+        failing.getMarkBuilder().setSegmentFailure("a member of its group has no backup.to");
+        return failing.build();
     }
 
     @Override

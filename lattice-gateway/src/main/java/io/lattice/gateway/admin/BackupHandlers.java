@@ -28,7 +28,7 @@ public final class BackupHandlers {
 
     private static final Status NO_TARGET =
             Status.FAILED_PRECONDITION.withDescription(
-                    "lattice: continuous backup is off: this node has no backup.to");
+                    "lattice: continuous backup is off: the node that serves the tenant has no backup.to");
 
     private final TenantDirectory directory;
     private final String target;

@@ -116,7 +116,8 @@ public final class GroupHandlers {
                     .setStoredBytes(used ? store.keyspaceBytes(id, true) : 0)
                     .setLeases(leases)
                     .setUsed(used)
-                    .setBackupTimeline(keyspace.backup().getTimeline());
+                    .setBackupTimeline(keyspace.backup().getTimeline())
+                    .setBackupRevision(keyspace.backup().getRevision());
         }
         return state.build();
     }

@@ -42,7 +42,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private static final Status IN_MANIFEST =
             Status.FAILED_PRECONDITION.withDescription(
                     "lattice: the members are those of the control plane's manifest: change them"
-                            + " there (lattice cp apply)");
+                            + " there (lattice cp apply), or with `lattice node` if the cluster keeps its own catalog");
 
     private final Headers headers;
     private final LinearizableGate gate;

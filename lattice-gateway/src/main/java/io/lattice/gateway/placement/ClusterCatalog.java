@@ -132,6 +132,22 @@ public final class ClusterCatalog {
         var _ = groups.greet(store.read().manifest().nodes().values(), true, SURVEY_TIMEOUT);
     }
 
+    /// Describes a group that an operation needs. Only a group with a majority responds.
+    ///
+    /// @param allowed what the refusal says is allowed, if the group does not respond
+    GroupState require(String group, List<Integer> keyspaces, String allowed)
+            throws InterruptedException {
+        try {
+            return groups.describe(group, keyspaces, CALL_TIMEOUT);
+        } catch (StatusRuntimeException e) {
+            // With UNAVAILABLE, the client would go on trying for minutes.
+            throw Status.FAILED_PRECONDITION
+                    .withDescription(e.getStatus().getDescription() + "; allowed " + allowed)
+                    .withCause(e)
+                    .asRuntimeException();
+        }
+    }
+
     /// Describes groups and some of their keyspaces. Groups that do not respond soon are left out.
     Map<String, GroupState> survey(
             Collection<String> names, Function<String, List<Integer>> keyspaces)

@@ -7,7 +7,7 @@ import java.io.IOException;
 public interface ErasureRecorder {
     /// Writes the record. This blocks for a few seconds at most.
     ///
-    /// @param timeline the timeline of the tenant's backup
+    /// @param timeline the timeline of the tenant's backup, or empty if it has none
     /// @throws IOException if the record could not be written; the message names the cause
     void record(String tenant, String timeline) throws IOException;
 }

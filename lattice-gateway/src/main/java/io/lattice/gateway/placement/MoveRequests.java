@@ -1,7 +1,6 @@
 package io.lattice.gateway.placement;
 
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
@@ -99,22 +98,11 @@ public final class MoveRequests {
 
     /// Returns what a group has of a tenant. Only a group with a majority responds.
     private KeyspaceState describe(String name, String group) throws InterruptedException {
-        GroupState state;
-        try {
-            state =
-                    groups.describe(
-                            group,
-                            List.of(StandaloneManifest.keyspace(name)),
-                            ClusterCatalog.CALL_TIMEOUT);
-        } catch (StatusRuntimeException e) {
-            // With UNAVAILABLE, the client would go on trying for minutes.
-            throw Status.FAILED_PRECONDITION
-                    .withDescription(
-                            e.getStatus().getDescription()
-                                    + "; allowed a move between groups that have a majority")
-                    .withCause(e)
-                    .asRuntimeException();
-        }
+        GroupState state =
+                catalog.require(
+                        group,
+                        List.of(StandaloneManifest.keyspace(name)),
+                        "a move between groups that have a majority");
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
         return state.getKeyspaces(0);
     }

@@ -36,6 +36,13 @@ record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id) {
         var _ = NodeChanges.node(nodes, id);
         DocumentDraft documents = seen.draft();
         if (!isLeaving(documents, id)) {
+            for (String group : NodeChanges.groupsOf(seen.manifest(), id)) {
+                if (documents.groups().containsKey(group)) {
+                    var _ =
+                            catalog.require(
+                                    group, List.of(), "a removal from groups that have a majority");
+                }
+            }
             Map<String, NodeState> states =
                     groups.greet(nodes.values(), false, ClusterCatalog.SURVEY_TIMEOUT);
             documents = catalog.change((draft, latest) -> begin(draft, latest, states)).draft();

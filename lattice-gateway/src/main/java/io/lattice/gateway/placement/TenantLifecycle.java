@@ -21,7 +21,6 @@ import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.RefusalException;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -76,6 +75,18 @@ public final class TenantLifecycle {
         int keyspace = StandaloneManifest.keyspace(name);
         Map<String, GroupState> states =
                 catalog.survey(documents.groupNames(), _ -> List.of(keyspace));
+        if (states.values().stream().anyMatch(TenantLifecycle::hasData)) {
+            // The data may be another tenant's, if the name is invalid or maps to the same
+            // keyspace.
+            DocumentDraft tried = catalog.read().draft();
+            tried.tenants()
+                    .put(
+                            name,
+                            settings.toBuilder()
+                                    .setGroup(documents.groupNames().getFirst())
+                                    .build());
+            var _ = ClusterCatalog.validated(tried);
+        }
         String group = place(request, documents, states);
         GroupState state = states.containsKey(group) ? states.get(group) : describe(name, group);
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
@@ -162,6 +173,15 @@ public final class TenantLifecycle {
                 || listing.show(name, known).getState() != TenantStatus.State.MISSING) {
             throw inUse(name);
         }
+        Map<String, GroupState> states =
+                catalog.survey(
+                        catalog.read().draft().groupNames(),
+                        _ -> List.of(StandaloneManifest.keyspace(name)));
+        for (Map.Entry<String, GroupState> group : states.entrySet()) {
+            if (hasData(group.getValue()) && !group.getKey().equals(known.getGroup())) {
+                return relocate(request, known, group.getKey());
+            }
+        }
         TenantStatus status = open(request, known);
         DocumentDraft wanted = catalog.read().draft();
         wanted.tenants().put(name, TenantSettings.apply(known, request.getSettings(), List.of()));
@@ -170,6 +190,28 @@ public final class TenantLifecycle {
             throw inUse(name);
         }
         return status;
+    }
+
+    /// Points a document to the group that has the tenant's data. They differ if a restore has taken
+    /// the catalog from before a move, and the tenant from after it, or the other way round.
+    private TenantStatus relocate(CreateTenantRequest request, TenantDocument known, String group)
+            throws InterruptedException {
+        String name = request.getName();
+        if (!request.getKeepData()) {
+            throw dataFound(name, group);
+        }
+        long highest = Keyspace.highestEpoch(describe(name, group).getKeyspaces(0).getResidence());
+        long epoch = nextEpoch(known, highest);
+        TenantDocument moved =
+                known.toBuilder().setGroup(group).setRoutingEpoch(epoch).setSince(epoch).build();
+        var _ =
+                catalog.store((draft, _) -> {
+                    if (!draft.tenants().replace(name, known, moved)
+                            && !moved.equals(draft.tenants().get(name))) {
+                        throw inUse(name);
+                    }
+                });
+        return open(request, moved);
     }
 
     private TenantStatus open(CreateTenantRequest request, TenantDocument document)
@@ -246,7 +288,15 @@ public final class TenantLifecycle {
         requireDispensable(name, caller);
         TenantDocument document = beginErasing(name);
         EraseTenantResponse.Builder response =
-                EraseTenantResponse.newBuilder().setBackupWarning(endBackup(name, document));
+                EraseTenantResponse.newBuilder()
+                        .setBackupWarning(
+                                new ErasureBackup(
+                                                catalog,
+                                                groups,
+                                                erasures,
+                                                name,
+                                                document.getGroup())
+                                        .end());
         ResidenceStep.Builder erase =
                 ResidenceStep.newBuilder().setEpoch(document.getRoutingEpoch());
         erase.getEraseBuilder().setServed(true);
@@ -262,21 +312,6 @@ public final class TenantLifecycle {
         return response.setDone(true).addAllUncheckedGroups(unchecked).build();
     }
 
-    /// Records the erasure in the backup, while the group still knows the tenant's timeline. Returns
-    /// a warning or an empty string, because a backup that is away must not prevent an erasure.
-    private String endBackup(String name, TenantDocument document) throws InterruptedException {
-        String timeline = describe(name, document.getGroup()).getKeyspaces(0).getBackupTimeline();
-        try {
-            if (!timeline.isEmpty()) {
-                erasures.record(name, timeline);
-            }
-            return "";
-        } catch (IOException e) {
-            return "the backup does not know of the erasure (%s). Delete the folder %s there, or a restore of the cluster brings the tenant's data back"
-                    .formatted(e.getMessage(), name);
-        }
-    }
-
     /// Returns the state of a group and of a tenant's keyspace in it.
     private GroupState describe(String name, String group) throws InterruptedException {
         return groups.describe(
@@ -290,7 +325,11 @@ public final class TenantLifecycle {
             return seen;
         }
         requireUnused(name, seen);
-        GroupState state = describe(name, seen.getGroup());
+        GroupState state =
+                catalog.require(
+                        seen.getGroup(),
+                        List.of(StandaloneManifest.keyspace(name)),
+                        ErasureBackup.ALLOWED);
         GroupHandlers.requireUpgraded(seen.getGroup(), state.getFeatureLevel());
         long highest = Keyspace.highestEpoch(state.getKeyspaces(0).getResidence());
         ManifestDocuments changed =

@@ -88,13 +88,14 @@ public final class TenantListing {
         TenantStatus.Builder status = TenantStatus.newBuilder().setName(name).setDocument(document);
         return state == null
                 ? status
-                : status.setState(state(document, state.getResidence()))
+                : status.setState(state(document, state))
                         .setRevision(state.getRevision())
                         .setStoredBytes(state.getStoredBytes())
                         .setLeases(state.getLeases());
     }
 
-    private static TenantStatus.State state(TenantDocument document, Residence residence) {
+    private static TenantStatus.State state(TenantDocument document, KeyspaceState state) {
+        Residence residence = state.getResidence();
         if (document.getErasing()) {
             return TenantStatus.State.ERASING;
         }
@@ -102,7 +103,9 @@ public final class TenantListing {
             return TenantStatus.State.MOVING;
         }
         if (!isResident(document, residence)) {
-            return TenantStatus.State.MISSING;
+            // The group's leader adopts a restored keyspace shortly after its start.
+            boolean restored = state.getUsed() && residence.equals(Residence.getDefaultInstance());
+            return restored ? TenantStatus.State.RESTORING : TenantStatus.State.MISSING;
         }
         if (!TenantSettings.isActive(document)) {
             return TenantStatus.State.SUSPENDED;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -140,6 +141,7 @@ class ContinuousBackupTest {
         BackedUpNode node = start("erased", folder, "", 1);
         node.put("default", "k", "kept");
         node.put("acme", "k", "of the first owner");
+        // This gives the cluster a catalog, which the second restore needs.
         node.run("tenant", "create", "other").orThrow();
         node.run("backup", "now").orThrow();
         awaitNextSecond();
@@ -158,9 +160,22 @@ class ContinuousBackupTest {
                 .contains("tenant acme was erased at");
         node.run("backup", "restore", "--from", folder, "--tenant=acme", "--into=copy").orThrow();
         assertThat(node.get("copy", "k")).isEqualTo("of the first owner");
-        node.awaitSaved("copy");
-
-        restoreAll(node.cluster(), folder, "--at", before.toString(), "--skip-tenant=copy");
+        node.run("tenant", "create", "young").orThrow();
+        node.put("young", "k", "v");
+        node.awaitSaved("young");
+        assertThat(
+                        lattice(
+                                        "backup",
+                                        "restore",
+                                        "--from",
+                                        folder,
+                                        "--at",
+                                        before,
+                                        "--data-dir",
+                                        CLUSTERS.directory("too-early"))
+                                .err())
+                .contains("add --skip-tenant young", "Check that the restored data belongs to");
+        restoreAll(node.cluster(), folder, "--at", before.toString(), "--skip-tenant=young");
 
         assertThat(node.get("acme", "k")).isEqualTo("of the first owner");
     }
@@ -187,6 +202,69 @@ class ContinuousBackupTest {
         lattice("backup", "prune", "--from", folder, "--retention=1s", "--yes").orThrow();
         assertThat(folder.resolve("acme")).isEmptyDirectory();
         assertThat(folder.resolve("copy")).isNotEmptyDirectory();
+    }
+
+    @Test
+    @Tag("faults")
+    void anErasureSavesTheLastWritesAndStopsAStandby() {
+        Path folder = CLUSTERS.directory("last-backup");
+        String sections = BackedUpNode.sections(folder, "").replace("\"1s\"", "\"30m\"");
+        BackedUpNode node = new BackedUpNode(CLUSTERS.plain("last", new LatticeKind(sections), 1));
+        node.put("acme", "k", "saved");
+        node.awaitSaved("acme");
+        node.put("acme", "k", "last");
+
+        assertThat(erase(node, "acme").err()).doesNotContain("backup");
+
+        Command.Result follow =
+                node.run(
+                        "backup",
+                        "follow",
+                        "--from",
+                        folder,
+                        "--tenant=acme",
+                        "--into=copy",
+                        "--once");
+        assertThat(follow.exit()).isEqualTo(1);
+        assertThat(follow.err()).contains("tenant acme was erased at", "stays at revision 3");
+        // The catalog does not wait for the interval.
+        node.awaitSaved("_catalog");
+    }
+
+    @Test
+    @Tag("faults")
+    void aTenantThatIsRestoredIntoAnotherGroupThanTheCatalogNamesIsFoundThere() throws IOException {
+        Path folder = CLUSTERS.directory("moved-backup");
+        GrownCluster grown =
+                GrownCluster.start(CLUSTERS, "moved", 1, 1, BackedUpNode.sections(folder, ""));
+        BackedUpNode node = new BackedUpNode(grown.cluster());
+        grown.createGroup("g2", 0);
+        grown.createTenant("moved", "g1");
+        node.put("moved", "k", "before");
+        node.run("backup", "now").orThrow();
+        Path earlier = CLUSTERS.directory("earlier-catalog");
+        Command.run(
+                        LIMIT,
+                        List.of(
+                                "cp",
+                                "-r",
+                                folder.resolve("_catalog").toString(),
+                                earlier.toString()))
+                .orThrow();
+        grown.move("moved", "g2");
+        node.put("moved", "k", "after");
+        node.run("backup", "now").orThrow();
+        node.cluster().killAll();
+        TestCluster.deleteTree(folder.resolve("_catalog"));
+        Files.move(earlier, folder.resolve("_catalog"));
+        restoreAll(node.cluster(), folder);
+        grown.awaitGroups();
+
+        assertThat(node.run("tenant", "create", "moved").err())
+                .contains("in group g2", "--keep-data");
+
+        node.run("tenant", "create", "moved", "--keep-data").orThrow();
+        assertThat(node.get("moved", "k")).isEqualTo("after");
     }
 
     @Test

@@ -183,6 +183,10 @@ class TenantCommandsTest {
                 () -> grown.createTenant("a/b", ""),
                 Status.Code.INVALID_ARGUMENT,
                 "allowed 1 to 63 letters");
+        assertRefused(
+                () -> grown.createTenant("_catalog", ""),
+                Status.Code.INVALID_ARGUMENT,
+                "allowed 1 to 63 letters");
         assertRefused(() -> grown.startMove("old", "g9"), Status.Code.NOT_FOUND, "allowed g1, g2");
         assertRefused(
                 () -> grown.startMove("nobody", "g2"),

@@ -22,9 +22,11 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -198,15 +200,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         try (Archive archive = source.open(environment)) {
             Map<String, List<Restore>> byGroup = new TreeMap<>();
             List<String> report = new ArrayList<>();
-            for (String name : tenants(archive)) {
-                List<Timeline> timelines = archive.timelines(name, timelineId);
-                ErasureMark erasure =
-                        namesOneTenant() ? null : archive.erasureBefore(name, timelines, target);
-                if (erasure != null) {
-                    report.add(erasure.describe() + ", and is left out");
-                    continue;
-                }
-                Restore restore = plan(archive, name, timelines, target, progress);
+            for (Restore restore : planAll(archive, target, progress, report)) {
                 byGroup.computeIfAbsent(
                                 singleGroup ? StandaloneManifest.GROUP : restore.group(),
                                 _ -> new ArrayList<>())
@@ -233,6 +227,40 @@ final class BackupRestoreCommand implements Callable<Integer> {
                                             + directory)));
             return report;
         }
+    }
+
+    /// Plans the tenants of a data directory. An error names all tenants that lack the point.
+    ///
+    /// @param report receives a line for each erased tenant that is left out
+    private List<Restore> planAll(
+            Archive archive, RestoreTarget target, Progress progress, List<String> report)
+            throws IOException {
+        List<Restore> restores = new ArrayList<>();
+        SequencedMap<String, IOException> failures = new LinkedHashMap<>();
+        for (String name : tenants(archive)) {
+            List<Timeline> timelines = archive.timelines(name, timelineId);
+            ErasureMark erasure =
+                    namesOneTenant() ? null : archive.erasureBefore(name, timelines, target);
+            if (erasure != null) {
+                report.add(erasure.describe() + ", and is left out");
+                continue;
+            }
+            try {
+                restores.add(plan(archive, name, timelines, target, progress));
+            } catch (IOException e) {
+                failures.put(name, e);
+            }
+        }
+        if (failures.isEmpty()) {
+            return restores;
+        }
+        IOException first = failures.firstEntry().getValue();
+        throw restores.isEmpty()
+                ? first
+                : new IOException(
+                        "%s. To restore only the other tenants, add --skip-tenant %s"
+                                .formatted(first.getMessage(), String.join(",", failures.keySet())),
+                        first);
     }
 
     /// Returns whether the options ask for one tenant's data, even if that tenant was erased.
@@ -285,12 +313,23 @@ final class BackupRestoreCommand implements Callable<Integer> {
             Progress progress)
             throws IOException {
         Restore restore = archive.planAmong(name, timelines, target);
+        warnOfErasures(archive, name, progress);
         if (timelines.size() > 1) {
             progress.warn(
                     "tenant %s has %d timelines, and %s is restored. lattice backup list shows them, and --timeline chooses another"
                             .formatted(name, timelines.size(), restore.timeline().id()));
         }
         return restore;
+    }
+
+    /// The backup knows a tenant only by its name, which an erasure may have passed to another owner.
+    private static void warnOfErasures(Archive archive, String name, Progress progress)
+            throws IOException {
+        for (ErasureMark erasure : ErasureMark.list(archive.store(), name)) {
+            progress.warn(
+                    erasure.describe()
+                            + ". Check that the restored data belongs to the identities that the tenant has now");
+        }
     }
 
     private String describe(Restore restore) {
@@ -314,14 +353,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
                                 file, source.workDirectory(environment), importer, progress);
             } else {
                 try (Archive archive = source.open(environment)) {
+                    String saved = archive.onlyTenant(tenant);
+                    warnOfErasures(archive, saved, progress);
                     arriving =
                             TenantRestore.ofBackup(
-                                    archive,
-                                    archive.onlyTenant(tenant),
-                                    timelineId,
-                                    target,
-                                    importer,
-                                    progress);
+                                    archive, saved, timelineId, target, importer, progress);
                 }
             }
             if (!arriving) {

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// @param second when the tenant was erased
 public record ErasureMark(TimelineId timeline, long second) {
 
+    /// How much later than its mark a timeline may end, because the nodes' clocks differ.
+    private static final long LATE_SECONDS_MAX = 300;
+
     private static final Pattern NAME =
             Pattern.compile("erased-(?<timeline>[0-9a-f]{16})-(?<time>\\d{8}T\\d{6}Z)");
 
@@ -62,11 +65,13 @@ public record ErasureMark(TimelineId timeline, long second) {
         return "%s/erased-%s-%s".formatted(timeline.tenant(), timeline.id(), Spelling.time(second));
     }
 
-    /// Returns whether a timeline is the erased tenant's last one, or had ended before that.
+    /// Returns whether a timeline is the erased tenant's last one, or had ended before that. A
+    /// timeline that went on is not ended: a copy of its cluster has made the erasure.
     public boolean ends(Timeline other) {
+        long end = other.objects().last().second();
         return other.id().equals(timeline)
-                || (other.id().ordinal() < timeline.ordinal()
-                        && other.objects().last().second() <= second);
+                ? end <= second + LATE_SECONDS_MAX
+                : other.id().ordinal() < timeline.ordinal() && end <= second;
     }
 
     /// Says what has happened, for an operator.

@@ -55,8 +55,12 @@ final class Chain {
             throws IOException {
         String named = Segments.header(store, timeline, segment).getPredecessor();
         return named.isEmpty()
-                ? "the base that precedes %s is missing or still being written"
-                        .formatted(timeline.path(segment))
+                ? "the base that precedes %s is missing or still being written%s"
+                        .formatted(
+                                timeline.path(segment),
+                                segment.sequence() == 1 && timeline.ordinal() > 1
+                                        ? ", or the revision is in an earlier timeline (--timeline)"
+                                        : "")
                 : "%s/%s is missing".formatted(timeline, named);
     }
 }

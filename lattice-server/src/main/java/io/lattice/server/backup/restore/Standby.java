@@ -1,6 +1,7 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
@@ -81,7 +82,7 @@ public final class Standby {
                     return;
                 }
                 if (polls % POLLS_PER_TIMELINE_CHECK == 0 || !reported.isEmpty()) {
-                    requireNoLaterTimeline();
+                    requireCurrentTimeline();
                 }
                 caughtUp = true;
                 healthyNanos = System.nanoTime();
@@ -111,13 +112,19 @@ public final class Standby {
         if (!catchUp()) {
             return false;
         }
-        requireNoLaterTimeline();
+        requireCurrentTimeline();
         importer.refresh(true);
         return true;
     }
 
-    /// Checks that no cluster has left the followed timeline, unless the user has chosen that.
-    private void requireNoLaterTimeline() throws IOException, InterruptedException {
+    /// Checks that no cluster has left the followed timeline or erased its tenant, unless the user
+    /// has chosen that timeline.
+    private void requireCurrentTimeline() throws IOException, InterruptedException {
+        for (ErasureMark erasure : ErasureMark.list(archive.store(), timeline.tenant())) {
+            if (!chosen && erasure.timeline().equals(timeline) && isStillArriving()) {
+                throw stuck(erasure.describe(), null);
+            }
+        }
         for (TimelineId other : Catalog.timelineIds(archive.store(), timeline.tenant())) {
             // A promoted standby may write its own backup to the same location.
             if (!chosen

@@ -10,6 +10,7 @@ import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 
@@ -18,12 +19,14 @@ public final class ErasureMarker implements ErasureRecorder, AutoCloseable {
 
     /// The recorder of a node that has no backup.
     public static final ErasureRecorder NONE =
-            (_, _) -> {
-                throw new IOException("this node has no backup.to");
+            (_, timeline) -> {
+                if (!timeline.isEmpty()) {
+                    throw new IOException("this node has no backup.to");
+                }
             };
 
     /// Shorter than the deadline that `lattice tenant erase` gives its call.
-    private static final Duration TIME_MAX = Duration.ofSeconds(10);
+    private static final Duration TIME_MAX = Duration.ofSeconds(8);
 
     private final GuardedCalls calls;
 
@@ -43,13 +46,27 @@ public final class ErasureMarker implements ErasureRecorder, AutoCloseable {
                 });
         TimelineId id = new TimelineId(tenant, timeline);
         try {
-            // If the share is not mounted on this node, the record would go to its own disk.
-            if (!Catalog.timelineIds(store, tenant).contains(id)) {
+            List<TimelineId> stored = Catalog.timelineIds(store, tenant);
+            if (timeline.isEmpty()) {
+                requireEnded(stored, ErasureMark.list(store, tenant));
+            } else if (stored.contains(id)) {
+                new ErasureMark(id, Instant.now().getEpochSecond()).write(store);
+            } else {
+                // If the share is not mounted on this node, the mark would go to its own disk.
                 throw new IOException("this node does not find the timeline " + id);
             }
-            new ErasureMark(id, Instant.now().getEpochSecond()).write(store);
         } catch (CancellationException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /// Checks that a restore would find no data under the name of a tenant without a timeline. Such
+    /// data is not marked, because it may be another cluster's, whose standby is being erased.
+    private static void requireEnded(List<TimelineId> stored, List<ErasureMark> marks)
+            throws IOException {
+        if (!stored.isEmpty()
+                && marks.stream().noneMatch(mark -> mark.timeline().equals(stored.getLast()))) {
+            throw new IOException("the tenant has not written the timeline " + stored.getLast());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.format.Catalog;
@@ -135,11 +136,16 @@ final class TenantShipper {
         if (requested
                 || base
                 || !mark.getSegmentFailure().isEmpty()
-                || (Schedule.hasChanged(state) && now - segmentNanos >= 0)) {
+                || (Schedule.hasChanged(state) && (isCatalog(tenant) || now - segmentNanos >= 0))) {
             segmentNanos = now + schedule.interval().toNanos();
             continuity.require(calls.store(() -> {}), tenant);
             ship(tenant, base || (baseFree && hasKeyChanged(mark)));
         }
+    }
+
+    /// The catalog is saved without waiting, because it says whose the other tenants' data is.
+    private static boolean isCatalog(HostedTenant tenant) {
+        return tenant.tenant().name().equals(StandaloneManifest.CATALOG);
     }
 
     /// Returns a second before which all changes so far were made.

@@ -99,4 +99,14 @@ class BackupPruneCommandTest {
         assertThat(later).exists();
         assertThat(erasure).doesNotExist();
     }
+
+    @Test
+    void aTimelineThatWentOnAfterItsMarkStays() throws IOException {
+        Path live = base(CURRENT, 10_000);
+        erasure(CURRENT, 300);
+
+        prune();
+
+        assertThat(live).exists();
+    }
 }
