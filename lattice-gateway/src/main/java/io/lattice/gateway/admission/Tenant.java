@@ -26,6 +26,9 @@ public record Tenant(
         Manifest.Service service,
         String group,
         TenantMeter meter) {
+    /// The end of the message of [#elsewhere].
+    public static final String UNREACHED = ", and this node reaches no member that serves it";
+
     private static final Context.Key<Tenant> KEY = Context.key("lattice-tenant");
 
     /// Returns the tenant of the call that this thread is handling. The tenant is only available
@@ -51,11 +54,7 @@ public record Tenant(
     /// UNAVAILABLE, so etcd clients retry on another endpoint.
     public Status elsewhere() {
         return Status.UNAVAILABLE.withDescription(
-                "lattice: the tenant \""
-                        + name
-                        + "\" is in group "
-                        + group
-                        + ", and this node reaches no member that serves it");
+                "lattice: the tenant \"" + name + "\" is in group " + group + UNREACHED);
     }
 
     /// Returns this tenant as another node has routed it.

@@ -9,9 +9,10 @@ import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.TenantReport;
 import java.io.IOException;
 import java.net.URI;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -20,7 +21,7 @@ public final class ClusterSurvey {
     private final List<Nodes.Answer<NodeReport>> answers;
     private final SortedMap<String, NodeView.Builder> nodes = new TreeMap<>();
     private final SortedMap<String, GroupReport> groups = new TreeMap<>();
-    private final Map<String, TenantReport> tenants = new LinkedHashMap<>();
+    private final Map<String, TenantReport> tenants = new TreeMap<>();
 
     ClusterSurvey(List<Nodes.Answer<NodeReport>> answers) {
         this.answers = answers;
@@ -47,14 +48,29 @@ public final class ClusterSurvey {
                 node.setEndpoint(answer.endpoint().getAuthority());
             }
         }
+        answers.stream()
+                .map(Nodes.Answer::value)
+                .filter(Objects::nonNull)
+                .flatMap(report -> report.getOtherGroupsList().stream())
+                .sorted(Comparator.comparing(group -> !group.getConfirmed()))
+                .forEach(group -> groups.putIfAbsent(group.getName(), group));
         groups.values().forEach(this::addRoles);
         nodes.values().forEach(view::addNodes);
-        view.addAllGroups(groups.values()).addAllTenants(tenants.values());
+        view.addAllGroups(groups.values()).addAllTenants(ordered(view.getTenant()));
         List<Finding> findings = Findings.of(view, answers);
         return view.addAllFindings(findings)
                 .setHealthy(findings.stream().noneMatch(Finding::getProblem))
                 .setVerdict(verdict(findings))
                 .build();
+    }
+
+    /// Returns the tenants by name, but the caller's own first, and then those with an alarm.
+    private List<TenantReport> ordered(String own) {
+        return tenants.values().stream()
+                .sorted(
+                        Comparator.comparing((TenantReport tenant) -> !tenant.getName().equals(own))
+                                .thenComparing(tenant -> tenant.getAlarmsCount() == 0))
+                .toList();
     }
 
     private static String verdict(List<Finding> findings) {

@@ -2,6 +2,7 @@ package io.lattice.server.inspect;
 
 import io.grpc.Status;
 import io.lattice.cp.cache.CacheState;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.console.Finding;
@@ -51,6 +52,9 @@ final class Findings {
     /// Returns the findings, the most serious first.
     static List<Finding> of(ClusterViewOrBuilder view, List<Nodes.Answer<NodeReport>> answers) {
         Findings found = new Findings(view);
+        if (view.getNodesCount() == 0 && found.explainUnreachedGroup(answers)) {
+            return found.findings;
+        }
         if (view.getNodesCount() == 0) {
             found.explainSilence(answers);
         }
@@ -59,6 +63,7 @@ final class Findings {
         view.getNodesList().forEach(found::checkNode);
         answers.forEach(found::checkAnswer);
         view.getTenantsList().forEach(found::checkBackup);
+        found.checkBackupTargets(answers);
         found.checkImports(answers);
         found.checkVersions();
         return found.findings.stream()
@@ -73,6 +78,20 @@ final class Findings {
 
     private void warning(String text, String advice) {
         findings.add(Finding.newBuilder().setText(text).setAdvice(advice).build());
+    }
+
+    /// Returns whether a node runs, but cannot ask the caller's group whether the caller is root.
+    private boolean explainUnreachedGroup(List<Nodes.Answer<NodeReport>> answers) {
+        for (Nodes.Answer<NodeReport> answer : answers) {
+            EtcdException failure = answer.failure();
+            if (failure != null && failure.reason().endsWith(Tenant.UNREACHED)) {
+                problem(
+                        "The caller's group seems to be down (%s).".formatted(answer.describe()),
+                        "Start the nodes of that group, or add them to --endpoints.");
+                return true;
+            }
+        }
+        return false;
     }
 
     private void explainSilence(List<Nodes.Answer<NodeReport>> answers) {
@@ -134,7 +153,7 @@ final class Findings {
             problem(
                     "Group %s has no leader, although a majority of its voters runs."
                             .formatted(group.getName()),
-                    "An election takes a few seconds. If this lasts, check that the nodes reach each other's Raft ports.");
+                    "An election takes a few seconds. If this lasts, check that the nodes reach each other's Raft ports. If a majority has lost its data, follow docs/lost-majority.md.");
         }
     }
 
@@ -186,7 +205,7 @@ final class Findings {
                     "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
         } else if (node.getState() == NodeView.State.HEARD) {
             warning(
-                    "Node %s runs, but has sent no report. A group without any report is not checked."
+                    "Node %s runs, but has sent no report. Tenants that no other node reports are not checked."
                             .formatted(name),
                     "Add an address at which you reach it to --endpoints.");
         } else if (node.getLagEntries() > LAG_ENTRIES_MAX) {
@@ -238,6 +257,12 @@ final class Findings {
                         "It may be catching up. If this lasts, check that it reaches the other nodes' Raft ports.");
             }
         }
+        for (String tenant : report.getMissingTenantsList()) {
+            problem(
+                    "Tenant %s is not in its group, and serves no clients.".formatted(tenant),
+                    "Its creation was interrupted, a restore has left it out, or its group has lost its data. `lattice tenant create %s` makes it anew. If it had data, restore that into it."
+                            .formatted(tenant));
+        }
         String state = report.getManifestState();
         if (state.equals(CacheState.STALE.toString())
                 || state.equals(CacheState.EXPIRED.toString())) {
@@ -278,6 +303,33 @@ final class Findings {
                     "Tenant %s cannot be restored until its backup has a base."
                             .formatted(tenant.getName()),
                     advice);
+        }
+    }
+
+    /// Only a group's leader writes backups, so a node without `backup.to` stops them while it leads.
+    private void checkBackupTargets(List<Nodes.Answer<NodeReport>> answers) {
+        List<NodeReport> reports =
+                answers.stream().map(Nodes.Answer::value).filter(Objects::nonNull).toList();
+        if (reports.stream()
+                .flatMap(report -> report.getTenantsList().stream())
+                .noneMatch(tenant ->
+                        tenant.hasBackup()
+                                && tenant.getBackup().getState() != TenantBackup.State.ARRIVING)) {
+            return;
+        }
+        for (NodeReport report : reports) {
+            if (report.getTenantsList().stream().anyMatch(tenant -> !tenant.hasBackup())) {
+                String text =
+                        "Node %s has no backup.to, so its groups are not backed up while it leads them."
+                                .formatted(report.getNode());
+                String advice = "Give all nodes the same section `backup`.";
+                if (report.getGroupsList().stream()
+                        .anyMatch(group -> group.getLeader().equals(report.getNode()))) {
+                    problem(text, advice);
+                } else {
+                    warning(text, advice);
+                }
+            }
         }
     }
 

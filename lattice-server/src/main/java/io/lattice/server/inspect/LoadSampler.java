@@ -102,6 +102,6 @@ public final class LoadSampler {
                 byNode.putIfAbsent(answer.value().getNode(), answer.value());
             }
         }
-        return new Sample(List.copyOf(byNode.values()), Nodes.missing(answers, byNode.keySet()));
+        return new Sample(List.copyOf(byNode.values()), nodes.missing(answers, byNode.keySet()));
     }
 }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -26,6 +27,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +44,12 @@ public final class Nodes implements AutoCloseable {
     private final ClusterAddress address;
     private final Map<URI, EtcdClient> clients = new ConcurrentHashMap<>();
     private final Map<URI, String> names = new ConcurrentHashMap<>();
+
+    /// The nodes that the latest reports have named, and the number of all nodes by those reports.
+    private volatile Set<String> named = Set.of();
+
+    private volatile int clusterNodes;
+
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /// What one endpoint has responded.
@@ -164,12 +172,25 @@ public final class Nodes implements AutoCloseable {
         }
     }
 
-    /// Describes the endpoints that have not responded, unless their nodes have at another endpoint.
-    static List<String> missing(Collection<? extends Answer<?>> answers, Set<String> responded) {
-        return answers.stream()
-                .filter(answer -> answer.value() == null && !responded.contains(answer.node()))
-                .map(Answer::describe)
-                .toList();
+    /// Describes the nodes that have not responded at any endpoint, or that could not be asked.
+    List<String> missing(Collection<? extends Answer<?>> answers, Set<String> responded) {
+        List<String> missing = new ArrayList<>();
+        Set<String> covered = new HashSet<>(responded);
+        for (Answer<?> answer : answers) {
+            if (answer.value() == null && !responded.contains(answer.node())) {
+                missing.add(answer.describe());
+                covered.add(answer.node());
+            }
+        }
+        for (String node : named) {
+            if (covered.add(node)) {
+                missing.add(node + ": its client URL is not known");
+            }
+        }
+        if (clusterNodes > covered.size()) {
+            missing.add("nodes outside the tenant's group, unless they are among the endpoints");
+        }
+        return missing;
     }
 
     private void learn(Collection<Answer<NodeReport>> answers) throws IOException {
@@ -180,7 +201,14 @@ public final class Nodes implements AutoCloseable {
                 names.put(answer.endpoint(), answer.value().getNode());
                 reported.add(answer.value().getNode());
                 members.addAll(membersOf(answer.value()));
+                clusterNodes = answer.value().getClusterNodes();
             }
+        }
+        if (!reported.isEmpty()) {
+            named =
+                    members.stream()
+                            .map(MemberReport::getNode)
+                            .collect(Collectors.toCollection(TreeSet::new));
         }
         for (MemberReport member : members) {
             URI url = reported.contains(member.getNode()) ? null : urlOf(member);

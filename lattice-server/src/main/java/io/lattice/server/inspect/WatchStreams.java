@@ -31,7 +31,7 @@ public final class WatchStreams {
         }
         return WatchersView.newBuilder()
                 .addAllNodes(byNode.values())
-                .addAllMissing(Nodes.missing(answers, byNode.keySet()))
+                .addAllMissing(nodes.missing(answers, byNode.keySet()))
                 .build();
     }
 

@@ -17,13 +17,14 @@ import io.lattice.proto.inspect.NodeReportRequest;
 import io.lattice.proto.inspect.TenantReport;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
-import io.lattice.proto.peer.NodeState;
+import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.BuildVersion;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.ReadView;
 import java.io.File;
@@ -31,11 +32,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.slf4j.Logger;
@@ -53,6 +54,7 @@ final class NodeReports implements NodeViews.Source {
     private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(5);
 
     private static final int TENANTS_MAX = 1_000;
+    private static final int MISSING_TENANTS_MAX = 10;
 
     private final LatticeConfig config;
     private final HostedGroups groups;
@@ -109,14 +111,45 @@ final class NodeReports implements NodeViews.Source {
         if (viewer.isAdministrator()) {
             File data = config.paths().dataDir().toFile();
             report.setDiskBytes(data.getTotalSpace()).setFreeBytes(data.getUsableSpace());
-            if (request.getAllNodes()) {
-                addOtherNodes(report);
+        }
+        Manifest manifest = manifests.source().current();
+        if (request.getAllNodes()) {
+            Set<String> ownGroups = new HashSet<>();
+            Set<String> ownNodes = new HashSet<>(Set.of(report.getNode()));
+            for (Probe probe : probes) {
+                ownGroups.add(probe.group().name());
+                probe.members().forEach(member -> ownNodes.add(member.nodeId()));
             }
+            new RemoteReports(manifest, parts.groups(), PROBE_TIMEOUT)
+                    .addTo(report, viewer, ownGroups, ownNodes);
         }
         for (Probe probe : probes) {
-            report.addGroups(group(probe));
+            GroupReport group = group(probe);
+            report.addGroups(group);
+            if (group.getConfirmed()) {
+                addMissingTenants(report, viewer, probe.group(), manifest);
+            }
         }
-        return report.build();
+        return report.setClusterNodes(manifest.nodes().size()).build();
+    }
+
+    /// Names the tenants that belong in a group, but that its log knows nothing of.
+    private static void addMissingTenants(
+            NodeReport.Builder report, Viewer viewer, HostedGroup group, Manifest manifest) {
+        manifest.tenants()
+                .forEach((name, tenant) -> {
+                    if (tenant.group().equals(group.name())
+                            && tenant.service().active()
+                            && tenant.stay().since() > 0
+                            && (viewer.isAdministrator() || name.equals(viewer.tenant().name()))
+                            && report.getMissingTenantsCount() < MISSING_TENANTS_MAX) {
+                        Keyspace state = group.raft().keyspace(tenant.keyspace());
+                        if (state.isUnused()
+                                && state.residence().equals(Residence.getDefaultInstance())) {
+                            report.addMissingTenants(name);
+                        }
+                    }
+                });
     }
 
     /// The questions about one group that are in flight.
@@ -191,24 +224,6 @@ final class NodeReports implements NodeViews.Source {
             LOG.debug("a snapshot is being installed", e);
             return Map.of();
         }
-    }
-
-    private void addOtherNodes(NodeReport.Builder report) throws InterruptedException {
-        Map<String, Manifest.Replica> others = new TreeMap<>(manifests.source().current().nodes());
-        others.remove(config.cluster().nodeId());
-        groups.all()
-                .forEach(group ->
-                        group.raft().members().forEach(member -> others.remove(member.nodeId())));
-        Map<String, NodeState> states = parts.groups().greet(others.values(), false, PROBE_TIMEOUT);
-        others.forEach((name, replica) ->
-                report.addNodesBuilder()
-                        .setNode(name)
-                        .setResponds(states.containsKey(name))
-                        .addAllClientUrls(
-                                replica.clientUrls().isEmpty()
-                                        ? states.getOrDefault(name, NodeState.getDefaultInstance())
-                                                .getClientUrlsList()
-                                        : replica.clientUrls()));
     }
 
     private void addTenants(NodeReport.Builder report, Viewer viewer) {

@@ -128,7 +128,7 @@ final class HistoryText {
             out.println(
                     "lattice: "
                             + (listed == 0 ? "nothing was found; " : "")
-                            + "the history before revision "
+                            + "the history up to revision "
                             + revisions.getOldest()
                             + " is compacted");
         } else if (listed == 0) {

@@ -101,7 +101,7 @@ final class StatusCommand extends InspectCommand {
                     group.getConfirmed() ? group.getLeader() : "NONE",
                     group.getTerm(),
                     Table.count(group.getAppliedIndex()),
-                    group.getDurability());
+                    orDash(group.getDurability()));
         }
         return table;
     }

@@ -80,7 +80,7 @@ function History({ name, view, query }) {
       <footer>
         <${Failure} error=${action.error} />
         ${older && html`<button type="button" disabled=${action.busy} onClick=${() => action.run(loadOlder)}>Show older versions</button>`}
-        ${!older && (compacted ? `The history before revision ${view.revisions.oldest} is compacted.` : "The history begins here.")}
+        ${!older && (compacted ? `The history up to revision ${view.revisions.oldest} is compacted.` : "The history begins here.")}
       </footer>
     <//>`;
 }

@@ -68,7 +68,7 @@ function List({ prefix, writable }) {
         <footer>
           <${Failure} error=${action.error} />
           ${view.older && html`<button type="button" disabled=${action.busy} onClick=${() => action.run(loadOlder)}>Show older changes</button>`}
-          ${!view.older && (compacted ? `The history before revision ${view.revisions.oldest} is compacted.` : "The history begins here.")}
+          ${!view.older && (compacted ? `The history up to revision ${view.revisions.oldest} is compacted.` : "The history begins here.")}
         </footer>
       <//>`;
   };
