@@ -49,23 +49,26 @@ class BucketBackupTest {
         server.close();
     }
 
+    private static String settings(String folder) {
+        return """
+        [backup]
+        to = "s3://%s/%s"
+        interval = "1s"
+        s3_endpoint = "%s"
+        s3_ca_path = "%s"
+        s3_credentials_path = "%s"
+        """
+                .formatted(
+                        S3Server.BUCKET,
+                        folder,
+                        server.tlsEndpoint(),
+                        server.ca(),
+                        server.credentials());
+    }
+
     @Test
     void aBackupOutlastsAnOutageOfTheServerAndIsRestored() throws IOException {
-        String settings =
-                """
-                [backup]
-                to = "s3://%s/outage"
-                interval = "1s"
-                s3_endpoint = "%s"
-                s3_ca_path = "%s"
-                s3_credentials_path = "%s"
-                """
-                        .formatted(
-                                S3Server.BUCKET,
-                                server.tlsEndpoint(),
-                                server.ca(),
-                                server.credentials());
-        TestCluster cluster = CLUSTERS.plain("outage", new LatticeKind(settings), 1);
+        TestCluster cluster = CLUSTERS.plain("outage", new LatticeKind(settings("outage")), 1);
         put(cluster, "before");
         backup("now", "--endpoints", cluster.endpoints()).orThrow();
         assertThat(loadedClasses(cluster)).contains(SDK);
@@ -98,6 +101,31 @@ class BucketBackupTest {
 
         assertThat(restored("from-outage", "--config", cluster.node(0).config().toString()))
                 .isEqualTo(content(cluster));
+    }
+
+    @Test
+    void anErasedTenantIsMarkedAndPruned() {
+        BackedUpNode node =
+                new BackedUpNode(CLUSTERS.plain("erased", new LatticeKind(settings("erased")), 1));
+        String config = "--config=" + node.cluster().node(0).config();
+        node.run("tenant", "create", "gone").orThrow();
+        node.put("gone", "k", "v");
+        node.run("backup", "now").orThrow();
+        node.run("tenant", "suspend", "gone").orThrow();
+
+        assertThat(node.run("tenant", "erase", "gone", "--yes").orThrow().err())
+                .doesNotContain("backup");
+
+        assertThat(backup("list", config).orThrow().out()).contains("tenant gone was erased at");
+        Await.until(
+                "the erased tenant is pruned",
+                LIMIT,
+                () -> {
+                    backup("prune", config, "--retention=1s", "--yes").orThrow();
+                    return !backup("list", config).orThrow().out().contains("gone");
+                });
+        assertThat(backup("list", config, "--tenant=gone").err())
+                .contains("allowed one that the backup has");
     }
 
     @Test

@@ -136,6 +136,20 @@ abstract class ObjectStoreContract {
     }
 
     @Test
+    void onlyAnEmptyFolderIsRemoved() throws IOException {
+        write(store, "t/emptied/object", random(2));
+        write(store, "t/kept/object", random(2));
+        store.delete("t/emptied/object");
+
+        for (String folder : List.of("t/emptied", "t/kept", "t/absent")) {
+            store.removeEmptyFolder(folder);
+        }
+
+        assertThat(list("t", "")).extracting(Entry::name).containsExactly("kept");
+        assertThat(list("t/kept", "")).hasSize(1);
+    }
+
+    @Test
     void aDeletedObjectIsMissingAndCanBeDeletedAgain() throws IOException {
         write(store, "line/object", random(2));
 

@@ -37,7 +37,7 @@ public interface ObjectStore extends Closeable {
     /// Deletes an object, if it exists.
     void delete(String path) throws IOException;
 
-    /// Removes a folder if it is empty. A bucket has no empty folders.
+    /// Removes a folder if it is empty.
     default void removeEmptyFolder(String folder) throws IOException {}
 
     /// Removes what interrupted uploads into a folder have left, if they began before a given time.

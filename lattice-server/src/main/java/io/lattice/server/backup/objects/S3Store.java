@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -131,11 +133,25 @@ final class S3Store implements ObjectStore {
 
     @Override
     public void delete(String path) throws IOException {
-        S3Calls calls = calls("delete", keyOf(path));
+        deleteKey(keyOf(path));
+    }
+
+    private void deleteKey(String key) throws IOException {
+        S3Calls calls = calls("delete", key);
         // Amazon's server reports success for a missing object, but not every server does.
         calls.runUnless(
                 "NoSuchKey",
                 s3 -> s3.deleteObject(request -> request.bucket(calls.bucket()).key(calls.key())));
+    }
+
+    /// Some servers, such as SeaweedFS, go on listing a folder whose objects are deleted.
+    @Override
+    public void removeEmptyFolder(String folder) throws IOException {
+        List<Entry> entries = new ArrayList<>();
+        list(folder, "", entries::add);
+        if (entries.isEmpty()) {
+            deleteKey(prefixOf(folder));
+        }
     }
 
     /// Looks at the first page of the listing only. The next call removes what lies beyond it.
