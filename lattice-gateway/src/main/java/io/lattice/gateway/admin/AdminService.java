@@ -137,7 +137,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                         .filter(tenant -> !found.containsKey(tenant.name()))
                         .map(Tenant::group)
                         .collect(Collectors.toSet());
-        Blocking.askAll(
+        Map<String, BackupStatusResponse> responses =
+                Blocking.askAll(
                         others,
                         name ->
                                 parts.groups()
@@ -145,17 +146,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                                                 name,
                                                 GroupsGrpc.getBackupStatusMethod(),
                                                 request,
-                                                STATUS_TIMEOUT))
-                .values()
-                .forEach(other ->
-                        other.getTenantsList()
-                                .forEach(tenant ->
-                                        found.putIfAbsent(
-                                                tenant.getTenant(),
-                                                other.getTarget().isEmpty()
-                                                                && !own.getTarget().isEmpty()
-                                                        ? withoutTarget(tenant)
-                                                        : tenant)));
+                                                STATUS_TIMEOUT));
+        for (BackupStatusResponse other : responses.values()) {
+            boolean lacksTarget = other.getTarget().isEmpty() && !own.getTarget().isEmpty();
+            for (TenantBackup tenant : other.getTenantsList()) {
+                found.putIfAbsent(tenant.getTenant(), lacksTarget ? withoutTarget(tenant) : tenant);
+            }
+        }
         BackupStatusResponse.Builder response = own.toBuilder().clearTenants();
         for (Tenant tenant : all) {
             TenantBackup backup = found.get(tenant.name());

@@ -5,10 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.CreateTenantRequest;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import java.util.List;
@@ -23,13 +20,6 @@ public final class LockoutGuard implements ServerInterceptor {
 
     public LockoutGuard(TenantAdmission admission) {
         this.admission = admission;
-    }
-
-    /// Returns a routed service, with this interceptor if it is `Admin`.
-    public ServerServiceDefinition guard(ServerServiceDefinition routed) {
-        return routed.getServiceDescriptor().getName().equals(AdminGrpc.SERVICE_NAME)
-                ? ServerInterceptors.intercept(routed, this)
-                : routed;
     }
 
     @Override

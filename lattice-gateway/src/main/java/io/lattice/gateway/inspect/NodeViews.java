@@ -7,7 +7,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCalls;
@@ -73,13 +72,6 @@ public final class NodeViews implements ServerInterceptor {
 
     private static <Q, A> ServerCallHandler<Q, A> responding(A empty) {
         return ServerCalls.asyncUnaryCall((_, observer) -> new Reply<>(observer).ok(empty));
-    }
-
-    /// Returns a routed service, with this interceptor if it is `Inspect`.
-    public ServerServiceDefinition serve(ServerServiceDefinition routed) {
-        return routed.getServiceDescriptor().getName().equals(InspectGrpc.SERVICE_NAME)
-                ? ServerInterceptors.intercept(routed, this)
-                : routed;
     }
 
     @Override

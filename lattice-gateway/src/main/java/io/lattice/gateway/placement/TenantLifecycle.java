@@ -61,13 +61,14 @@ public final class TenantLifecycle {
     /// Creates a tenant, or completes its creation.
     public TenantStatus create(CreateTenantRequest request) throws InterruptedException {
         String name = request.getName();
-        DocumentDraft documents = catalog.read().draft();
+        CatalogStore.Version read = catalog.read();
+        DocumentDraft documents = read.draft();
         TenantDocument settings =
                 TenantSettings.apply(
                         TenantDocument.getDefaultInstance(), request.getSettings(), List.of());
         TenantDocument known = documents.tenants().get(name);
         if (known != null) {
-            return complete(request, known);
+            return complete(request, known, documents.groupNames());
         }
         if (!request.getGroup().isEmpty()) {
             ClusterCatalog.requireGroup(documents, request.getGroup());
@@ -78,7 +79,7 @@ public final class TenantLifecycle {
         if (states.values().stream().anyMatch(TenantLifecycle::hasData)) {
             // The data may be another tenant's, if the name is invalid or maps to the same
             // keyspace.
-            DocumentDraft tried = catalog.read().draft();
+            DocumentDraft tried = read.draft();
             tried.tenants()
                     .put(
                             name,
@@ -88,7 +89,10 @@ public final class TenantLifecycle {
             var _ = ClusterCatalog.validated(tried);
         }
         String group = place(request, documents, states);
-        GroupState state = states.containsKey(group) ? states.get(group) : describe(name, group);
+        GroupState state =
+                states.containsKey(group)
+                        ? states.get(group)
+                        : groups.describe(group, List.of(keyspace), ClusterCatalog.CALL_TIMEOUT);
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
         if (hasData(state) && !request.getKeepData()) {
             throw dataFound(name, group);
@@ -164,7 +168,8 @@ public final class TenantLifecycle {
     }
 
     /// Completes the creation of a tenant that has a document, if its group has no record of it.
-    private TenantStatus complete(CreateTenantRequest request, TenantDocument known)
+    private TenantStatus complete(
+            CreateTenantRequest request, TenantDocument known, Set<String> groupNames)
             throws InterruptedException {
         String name = request.getName();
         if (known.getSince() == 0
@@ -174,12 +179,10 @@ public final class TenantLifecycle {
             throw inUse(name);
         }
         Map<String, GroupState> states =
-                catalog.survey(
-                        catalog.read().draft().groupNames(),
-                        _ -> List.of(StandaloneManifest.keyspace(name)));
+                catalog.survey(groupNames, _ -> List.of(StandaloneManifest.keyspace(name)));
         for (Map.Entry<String, GroupState> group : states.entrySet()) {
             if (hasData(group.getValue()) && !group.getKey().equals(known.getGroup())) {
-                return relocate(request, known, group.getKey());
+                return relocate(request, known, group.getKey(), group.getValue());
             }
         }
         TenantStatus status = open(request, known);
@@ -194,13 +197,14 @@ public final class TenantLifecycle {
 
     /// Points a document to the group that has the tenant's data. They differ if a restore has taken
     /// the catalog from before a move, and the tenant from after it, or the other way round.
-    private TenantStatus relocate(CreateTenantRequest request, TenantDocument known, String group)
+    private TenantStatus relocate(
+            CreateTenantRequest request, TenantDocument known, String group, GroupState state)
             throws InterruptedException {
         String name = request.getName();
         if (!request.getKeepData()) {
             throw dataFound(name, group);
         }
-        long highest = Keyspace.highestEpoch(describe(name, group).getKeyspaces(0).getResidence());
+        long highest = Keyspace.highestEpoch(state.getKeyspaces(0).getResidence());
         long epoch = nextEpoch(known, highest);
         TenantDocument moved =
                 known.toBuilder().setGroup(group).setRoutingEpoch(epoch).setSince(epoch).build();
@@ -287,16 +291,10 @@ public final class TenantLifecycle {
     public EraseTenantResponse erase(String name, String caller) throws InterruptedException {
         requireDispensable(name, caller);
         TenantDocument document = beginErasing(name);
+        ErasureBackup backup =
+                new ErasureBackup(catalog, groups, erasures, name, document.getGroup());
         EraseTenantResponse.Builder response =
-                EraseTenantResponse.newBuilder()
-                        .setBackupWarning(
-                                new ErasureBackup(
-                                                catalog,
-                                                groups,
-                                                erasures,
-                                                name,
-                                                document.getGroup())
-                                        .end());
+                EraseTenantResponse.newBuilder().setBackupWarning(backup.end());
         ResidenceStep.Builder erase =
                 ResidenceStep.newBuilder().setEpoch(document.getRoutingEpoch());
         erase.getEraseBuilder().setServed(true);
@@ -310,12 +308,6 @@ public final class TenantLifecycle {
         List<String> unchecked = eraseCopies(name, erase.build());
         var _ = catalog.change((draft, _) -> draft.tenants().remove(name, document));
         return response.setDone(true).addAllUncheckedGroups(unchecked).build();
-    }
-
-    /// Returns the state of a group and of a tenant's keyspace in it.
-    private GroupState describe(String name, String group) throws InterruptedException {
-        return groups.describe(
-                group, List.of(StandaloneManifest.keyspace(name)), ClusterCatalog.CALL_TIMEOUT);
     }
 
     /// Marks the document, so that nobody resumes or moves a tenant that is partly erased.

@@ -1,5 +1,7 @@
 package io.lattice.gateway.rpc;
 
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -28,5 +30,15 @@ public final class ServiceMethods {
                 ServerServiceDefinition.builder(descriptor.build());
         methods.forEach(rebuilt::addMethod);
         return rebuilt.build();
+    }
+
+    /// Returns a function that adds an interceptor to the service with a name, and leaves other
+    /// services as they are.
+    public static UnaryOperator<ServerServiceDefinition> intercepting(
+            String name, ServerInterceptor interceptor) {
+        return service ->
+                service.getServiceDescriptor().getName().equals(name)
+                        ? ServerInterceptors.intercept(service, interceptor)
+                        : service;
     }
 }

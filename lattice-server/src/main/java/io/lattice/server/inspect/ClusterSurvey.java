@@ -12,7 +12,6 @@ import java.net.URI;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -48,9 +47,7 @@ public final class ClusterSurvey {
                 node.setEndpoint(answer.endpoint().getAuthority());
             }
         }
-        answers.stream()
-                .map(Nodes.Answer::value)
-                .filter(Objects::nonNull)
+        Nodes.values(answers).stream()
                 .flatMap(report -> report.getOtherGroupsList().stream())
                 .sorted(Comparator.comparing(group -> !group.getConfirmed()))
                 .forEach(group -> groups.putIfAbsent(group.getName(), group));

@@ -52,10 +52,10 @@ final class Findings {
     /// Returns the findings, the most serious first.
     static List<Finding> of(ClusterViewOrBuilder view, List<Nodes.Answer<NodeReport>> answers) {
         Findings found = new Findings(view);
-        if (view.getNodesCount() == 0 && found.explainUnreachedGroup(answers)) {
-            return found.findings;
-        }
         if (view.getNodesCount() == 0) {
+            if (found.explainUnreachedGroup(answers)) {
+                return found.findings;
+            }
             found.explainSilence(answers);
         }
         view.getGroupsList().forEach(found::checkLeader);
@@ -63,8 +63,9 @@ final class Findings {
         view.getNodesList().forEach(found::checkNode);
         answers.forEach(found::checkAnswer);
         view.getTenantsList().forEach(found::checkBackup);
-        found.checkBackupTargets(answers);
-        found.checkImports(answers);
+        List<NodeReport> reports = Nodes.values(answers);
+        found.checkBackupTargets(reports);
+        found.checkImports(reports);
         found.checkVersions();
         return found.findings.stream()
                 .distinct()
@@ -260,7 +261,7 @@ final class Findings {
         for (String tenant : report.getMissingTenantsList()) {
             problem(
                     "Tenant %s is not in its group, and serves no clients.".formatted(tenant),
-                    "Its creation was interrupted, a restore has left it out, or its group has lost its data. `lattice tenant create %s` makes it anew. If it had data, restore that into it."
+                    "Its creation was interrupted, a restore has left it out, or its group has lost its data. `lattice tenant create %s` creates it again. If it had data, restore that into it."
                             .formatted(tenant));
         }
         String state = report.getManifestState();
@@ -307,9 +308,7 @@ final class Findings {
     }
 
     /// Only a group's leader writes backups, so a node without `backup.to` stops them while it leads.
-    private void checkBackupTargets(List<Nodes.Answer<NodeReport>> answers) {
-        List<NodeReport> reports =
-                answers.stream().map(Nodes.Answer::value).filter(Objects::nonNull).toList();
+    private void checkBackupTargets(List<NodeReport> reports) {
         if (reports.stream()
                 .flatMap(report -> report.getTenantsList().stream())
                 .noneMatch(tenant ->
@@ -334,16 +333,14 @@ final class Findings {
     }
 
     /// An importer calls only one member, so the member that has seen it last decides.
-    private void checkImports(List<Nodes.Answer<NodeReport>> answers) {
+    private void checkImports(List<NodeReport> reports) {
         if (view.getNodesList().stream()
                 .anyMatch(node -> node.getState() == NodeView.State.HEARD)) {
             // That member may be one that has sent no report.
             return;
         }
         Map<String, Long> stalled = new TreeMap<>();
-        answers.stream()
-                .map(Nodes.Answer::value)
-                .filter(Objects::nonNull)
+        reports.stream()
                 .flatMap(report -> report.getTenantsList().stream())
                 .filter(tenant -> tenant.getBackup().getState() == TenantBackup.State.ARRIVING)
                 .forEach(tenant ->

@@ -161,6 +161,11 @@ public final class Nodes implements AutoCloseable {
                 .toList();
     }
 
+    /// Returns the responses of the endpoints that have responded.
+    static <T> List<T> values(Collection<Answer<T>> answers) {
+        return answers.stream().map(Answer::value).filter(Objects::nonNull).toList();
+    }
+
     /// Throws the refusal of a call that no endpoint has served, unless they only seem to be down.
     static void requireAccepted(Collection<? extends Answer<?>> answers) throws EtcdException {
         if (answers.stream().allMatch(answer -> answer.value() == null)) {

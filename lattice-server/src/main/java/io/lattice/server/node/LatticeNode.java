@@ -29,10 +29,13 @@ import io.lattice.gateway.routing.TenantRouter;
 import io.lattice.gateway.rpc.CallLimits;
 import io.lattice.gateway.rpc.CheckedRequests;
 import io.lattice.gateway.rpc.ResponseMemory;
+import io.lattice.gateway.rpc.ServiceMethods;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsReloader;
+import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.connections.OpenFiles;
@@ -391,8 +394,11 @@ public final class LatticeNode {
         return Stream.concat(
                         EtcdServices.API.stream()
                                 .map(router::route)
-                                .map(views::serve)
-                                .map(new LockoutGuard(admission)::guard),
+                                .map(ServiceMethods.intercepting(InspectGrpc.SERVICE_NAME, views))
+                                .map(
+                                        ServiceMethods.intercepting(
+                                                AdminGrpc.SERVICE_NAME,
+                                                new LockoutGuard(admission))),
                         Stream.of(health.getHealthService().bindService()))
                 .toList();
     }

@@ -239,14 +239,18 @@ final class BackupRestoreCommand implements Callable<Integer> {
         SequencedMap<String, IOException> failures = new LinkedHashMap<>();
         for (String name : tenants(archive)) {
             List<Timeline> timelines = archive.timelines(name, timelineId);
+            List<ErasureMark> erasures = ErasureMark.list(archive.store(), name);
             ErasureMark erasure =
-                    namesOneTenant() ? null : archive.erasureBefore(name, timelines, target);
+                    namesOneTenant()
+                            ? null
+                            : archive.erasureBefore(name, timelines, erasures, target);
             if (erasure != null) {
                 report.add(erasure.describe() + ", and is left out");
                 continue;
             }
             try {
                 restores.add(plan(archive, name, timelines, target, progress));
+                warnOf(erasures, progress);
             } catch (IOException e) {
                 failures.put(name, e);
             }
@@ -298,6 +302,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             String name = archive.onlyTenant(tenant);
             Restore restore =
                     plan(archive, name, archive.timelines(name, timelineId), target, progress);
+            warnOf(ErasureMark.list(archive.store(), name), progress);
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
                 copy.save(file, progress);
             }
@@ -313,7 +318,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
             Progress progress)
             throws IOException {
         Restore restore = archive.planAmong(name, timelines, target);
-        warnOfErasures(archive, name, progress);
         if (timelines.size() > 1) {
             progress.warn(
                     "tenant %s has %d timelines, and %s is restored. lattice backup list shows them, and --timeline chooses another"
@@ -323,9 +327,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
 
     /// The backup knows a tenant only by its name, which an erasure may have passed to another owner.
-    private static void warnOfErasures(Archive archive, String name, Progress progress)
-            throws IOException {
-        for (ErasureMark erasure : ErasureMark.list(archive.store(), name)) {
+    private static void warnOf(List<ErasureMark> erasures, Progress progress) {
+        for (ErasureMark erasure : erasures) {
             progress.warn(
                     erasure.describe()
                             + ". Check that the restored data belongs to the identities that the tenant has now");
@@ -354,7 +357,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             } else {
                 try (Archive archive = source.open(environment)) {
                     String saved = archive.onlyTenant(tenant);
-                    warnOfErasures(archive, saved, progress);
+                    warnOf(ErasureMark.list(archive.store(), saved), progress);
                     arriving =
                             TenantRestore.ofBackup(
                                     archive, saved, timelineId, target, importer, progress);

@@ -87,9 +87,14 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
     /// Returns the erasure that had ended a tenant by a target, or null if the tenant existed then.
     ///
     /// @param timelines what [#timelines] has returned
+    /// @param erasures all marks of that name
     public @Nullable ErasureMark erasureBefore(
-            String tenant, List<Timeline> timelines, RestoreTarget target) throws IOException {
-        for (ErasureMark erasure : ErasureMark.list(store, tenant)) {
+            String tenant,
+            List<Timeline> timelines,
+            List<ErasureMark> erasures,
+            RestoreTarget target)
+            throws IOException {
+        for (ErasureMark erasure : erasures) {
             // Without timelines, a prune has not finished.
             if ((timelines.isEmpty() || erasure.ends(choose(tenant, timelines, target)))
                     && !(target instanceof RestoreTarget.Time(var second)

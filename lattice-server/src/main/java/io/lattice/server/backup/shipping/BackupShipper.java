@@ -42,7 +42,6 @@ public final class BackupShipper implements AutoCloseable {
     /// @param config settings that name a location
     public BackupShipper(BackupConfig config) {
         Location location = Objects.requireNonNull(config.to(), "backup.to");
-
         this.schedule = new Schedule(config.interval(), config.retention());
         this.continuity = new Continuity(location.toString());
         this.destination =
