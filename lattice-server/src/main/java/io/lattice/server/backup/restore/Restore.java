@@ -103,9 +103,13 @@ public final class Restore {
         if (exact != null) {
             return new Plan(exact, List.of());
         }
+        // Of two leaders' segments with the same revisions, only the later one may have the newest
+        // users and compaction.
         ObjectName.Segment last =
                 Timeline.only(ObjectName.Segment.class, ends).stream()
-                        .min(Comparator.comparingLong(ObjectName::revision))
+                        .min(
+                                Comparator.comparingLong(ObjectName::revision)
+                                        .thenComparing(ObjectName.ORDER.reversed()))
                         .orElseThrow(() ->
                                 points.unrestorable(
                                         "the backup does not contain revision " + point.revision(),

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.restore;
 
 import static io.lattice.statemachine.apply.Requests.command;
+import static io.lattice.statemachine.apply.Requests.compact;
 import static io.lattice.statemachine.apply.Requests.put;
 import static io.lattice.statemachine.apply.Requests.range;
 import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
@@ -356,5 +357,21 @@ class RestoreTest {
 
     private List<String> problems() throws IOException {
         return Verification.of(backup.archive.store(), backup.timeline(), Progress.NONE).problems();
+    }
+
+    /// A leader fails before it marks its segment, and the next one saves a compaction with the same keys.
+    @Test
+    void ofTwoSegmentsWithTheSameRevisionsTheLaterOneIsRestored() throws IOException {
+        backup.base();
+        putAt(1);
+        putAt(2);
+        backup.orphan();
+        backup.at(START + 3);
+        backup.driver.apply(compact(3));
+        backup.segment();
+
+        try (ScratchCopy copy = backup.restore(LATEST)) {
+            assertThat(copy.view().compactRevision(KEYSPACE)).isEqualTo(3);
+        }
     }
 }
