@@ -235,7 +235,7 @@ class ManifestDocumentsTest {
                         acme
                                 + "qps: found a field that does not exist; allowed routingEpoch,"
                                 + " group, active, identities, quotas, leaseTtl,"
-                                + " watchIdleTimeoutMs, autoCompaction, since, moveTo, moveEpoch, moveFailure, movedSecond, erasing",
+                                + " watchIdleTimeoutMs, autoCompaction, since, moveTo, moveEpoch, moveFailure, movedSecond, erasing, id",
                         acme + "active: found \"yes\"; allowed true or false",
                         acme
                                 + "quotas.storedBytes: found 1.5; allowed a whole number of at most"

@@ -21,11 +21,15 @@ public final class FeatureLevel {
     /// relay calls and keep a catalog.
     public static final int TENANTS = 3;
 
+    /// The level from which clusters and tenants have ids, and the catalog says who may use the
+    /// cluster.
+    public static final int IDENTITIES = 4;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return TENANTS;
+        return IDENTITIES;
     }
 }
