@@ -61,7 +61,7 @@ abstract class ObjectStoreContract {
         }
 
         assertThat(Arrays.mismatch(read(store, "tenant/line/object"), content)).isEqualTo(-1);
-        assertThat(list("tenant/line", "")).containsExactly(new Entry("object", false, size));
+        assertThat(list("tenant/line", "")).containsExactly(new Entry("object", false, size, true));
         assertThat(unfinishedUploads()).isZero();
     }
 

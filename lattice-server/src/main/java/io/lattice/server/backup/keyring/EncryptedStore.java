@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
 import java.time.Instant;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Encrypts what is written to another store, and decrypts what is read from it. Names are not
@@ -128,8 +127,8 @@ public final class EncryptedStore implements ObjectStore {
     }
 
     @Override
-    public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
-        plain.list(folder, after, sink);
+    public Page page(String folder, String prefix, String after, String token) throws IOException {
+        return plain.page(folder, prefix, after, token);
     }
 
     @Override

@@ -19,7 +19,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -60,16 +59,22 @@ final class FolderStore implements ObjectStore {
     }
 
     @Override
-    public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
+    public Page page(String folder, String prefix, String after, String token) throws IOException {
+        List<Entry> entries = new ArrayList<>();
         visit(
                 folder,
-                name -> name.compareTo(after) > 0 && !name.endsWith(UNFINISHED),
+                name ->
+                        name.startsWith(prefix)
+                                && name.compareTo(after) > 0
+                                && !name.endsWith(UNFINISHED),
                 (file, attributes) ->
-                        sink.accept(
+                        entries.add(
                                 new Entry(
                                         nameOf(file),
                                         attributes.isDirectory(),
-                                        attributes.size())));
+                                        attributes.size(),
+                                        true)));
+        return new Page(entries, "");
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Consumer;
 
 /// A place for objects that are written once and never changed. A path is relative to the root of
@@ -16,7 +17,15 @@ public interface ObjectStore extends Closeable {
     ///
     /// @param name the last part of the path
     /// @param bytes the stored size of an object
-    record Entry(String name, boolean folder, long bytes) {}
+    /// @param readable false if the object's storage class is an archive, from which it must be
+    ///     fetched back before it can be read
+    record Entry(String name, boolean folder, long bytes, boolean readable) {}
+
+    /// A part of a listing. It may be empty although more follows.
+    ///
+    /// @param entries in any order
+    /// @param next the token for the next page, or empty if this is the last
+    record Page(List<Entry> entries, String next) {}
 
     /// Begins to write an object.
     Upload create(String path) throws IOException;
@@ -32,7 +41,26 @@ public interface ObjectStore extends Closeable {
     ///
     /// @param folder the path of the folder, or empty for the root
     /// @param after only names that sort after this one are listed
-    void list(String folder, String after, Consumer<Entry> sink) throws IOException;
+    default void list(String folder, String after, Consumer<Entry> sink) throws IOException {
+        list(folder, "", after, sink);
+    }
+
+    /// Lists only the entries whose names begin with a prefix.
+    default void list(String folder, String prefix, String after, Consumer<Entry> sink)
+            throws IOException {
+        String token = "";
+        do {
+            Page page = page(folder, prefix, after, token);
+            page.entries().forEach(sink);
+            token = page.next();
+        } while (!token.isEmpty());
+    }
+
+    /// Returns one page of a listing. In a bucket, that takes one request and has up to 1,000
+    /// entries. A folder has only one page.
+    ///
+    /// @param token empty for the first page, and then the [Page#next] of the one before
+    Page page(String folder, String prefix, String after, String token) throws IOException;
 
     /// Deletes an object, if it exists.
     void delete(String path) throws IOException;

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.sync.ResponseTransformer;
@@ -22,6 +21,7 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.ListPartsRequest;
 import software.amazon.awssdk.services.s3.model.ListPartsResponse;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.ObjectStorageClass;
 import software.amazon.awssdk.services.s3.model.Part;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -91,44 +91,43 @@ final class S3Store implements ObjectStore {
     }
 
     @Override
-    public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
-        String prefix = prefixOf(folder);
-        S3Calls calls = calls("list", prefix);
-        Consumer<Entry> wanted =
-                entry -> {
-                    // A copy of a folder may contain its unfinished files.
-                    if (entry.name().compareTo(after) > 0
-                            && !entry.name().endsWith(FolderStore.UNFINISHED)) {
-                        sink.accept(entry);
-                    }
-                };
-        ListObjectsV2Request.Builder next =
+    public Page page(String folder, String prefix, String after, String token) throws IOException {
+        String parent = prefixOf(folder);
+        S3Calls calls = calls("list", parent);
+        ListObjectsV2Request request =
                 ListObjectsV2Request.builder()
                         .bucket(bucket.name())
-                        .prefix(prefix)
+                        .prefix(parent + prefix)
                         .delimiter("/")
-                        .startAfter(after.isEmpty() ? null : prefix + after);
-        while (true) {
-            ListObjectsV2Request request = next.build();
-            ListObjectsV2Response page = calls.run(s3 -> s3.listObjectsV2(request));
-            if (page.isTruncated() == null && page.name() == null) {
-                throw calls.failure("the response is not a listing of S3");
-            }
-            for (S3Object object : page.contents()) {
-                wanted.accept(new Entry(nameOf(object.key(), prefix), false, object.size()));
-            }
-            for (CommonPrefix inner : page.commonPrefixes()) {
-                wanted.accept(new Entry(nameOf(inner.prefix(), prefix), true, 0));
-            }
-            if (!Boolean.TRUE.equals(page.isTruncated())) {
-                return;
-            }
-            String token = page.nextContinuationToken();
-            if (token == null || token.equals(request.continuationToken())) {
-                throw calls.failure("the server does not continue its listing");
-            }
-            next.continuationToken(token);
+                        .startAfter(after.isEmpty() ? null : parent + after)
+                        .continuationToken(token.isEmpty() ? null : token)
+                        .build();
+        ListObjectsV2Response page = calls.run(s3 -> s3.listObjectsV2(request));
+        if (page.isTruncated() == null && page.name() == null) {
+            throw calls.failure("the response is not a listing of S3");
         }
+        List<Entry> entries = new ArrayList<>();
+        for (S3Object object : page.contents()) {
+            boolean archived =
+                    object.storageClass() == ObjectStorageClass.GLACIER
+                            || object.storageClass() == ObjectStorageClass.DEEP_ARCHIVE;
+            entries.add(new Entry(nameOf(object.key(), parent), false, object.size(), !archived));
+        }
+        for (CommonPrefix inner : page.commonPrefixes()) {
+            entries.add(new Entry(nameOf(inner.prefix(), parent), true, 0, true));
+        }
+        // A copy of a folder may contain its unfinished files.
+        entries.removeIf(entry ->
+                entry.name().compareTo(after) <= 0
+                        || entry.name().endsWith(FolderStore.UNFINISHED));
+        if (!Boolean.TRUE.equals(page.isTruncated())) {
+            return new Page(entries, "");
+        }
+        String next = page.nextContinuationToken();
+        if (next == null || next.isEmpty() || next.equals(token)) {
+            throw calls.failure("the server does not continue its listing");
+        }
+        return new Page(entries, next);
     }
 
     @Override

@@ -43,6 +43,8 @@ final class SdkSettings {
         // The SDK parses the user's files even for a client that has a profile of its own.
         System.setProperty("aws.configFile", "/dev/null");
         System.setProperty("aws.sharedCredentialsFile", "/dev/null");
+        // Java keeps five idle connections, so most parallel requests would need a handshake.
+        System.getProperties().putIfAbsent("http.maxConnections", "128");
     }
 
     private final Map<String, String> environment;

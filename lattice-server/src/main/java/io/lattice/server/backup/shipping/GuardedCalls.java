@@ -15,7 +15,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 
 /// Makes the calls of one thread to the object store on a companion thread. A network file system
 /// or a bucket can block a call for any time. The calling thread must nevertheless be able to
@@ -154,8 +153,9 @@ final class GuardedCalls implements AutoCloseable {
         }
 
         @Override
-        public void list(String folder, String after, Consumer<Entry> sink) throws IOException {
-            run(store -> store.list(folder, after, sink));
+        public Page page(String folder, String prefix, String after, String token)
+                throws IOException {
+            return call(store -> store.page(folder, prefix, after, token));
         }
 
         @Override

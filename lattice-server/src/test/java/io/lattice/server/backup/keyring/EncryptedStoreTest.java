@@ -19,7 +19,6 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
-import java.util.function.Consumer;
 import javax.crypto.AEADBadTagException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -244,7 +243,10 @@ class EncryptedStoreTest {
         }
 
         @Override
-        public void list(String folder, String after, Consumer<Entry> sink) {}
+        public Page page(String folder, String prefix, String after, String token)
+                throws IOException {
+            throw failure;
+        }
 
         @Override
         public void delete(String path) {}
