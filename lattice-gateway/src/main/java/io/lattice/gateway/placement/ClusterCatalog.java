@@ -12,16 +12,21 @@ import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.GroupState;
+import io.lattice.proto.peer.NodeState;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Reads and edits the documents of the cluster's tenants, groups and nodes. An edit is validated as
 /// a whole and stored atomically. If somebody else was quicker, it is made again on their result, so
@@ -124,6 +129,68 @@ public final class ClusterCatalog {
                         group, groups.describe(group, List.of(), CALL_TIMEOUT).getFeatureLevel());
             }
         }
+    }
+
+    /// Checks that all nodes have [FeatureLevel#IDENTITIES].
+    void requireIdentities(CatalogStore.Version seen) throws InterruptedException {
+        String obstacle = obstacleToIdentities(seen, Set.of());
+        if (obstacle != null) {
+            throw notUpgraded(obstacle);
+        }
+    }
+
+    /// Returns whether all nodes are known to have [FeatureLevel#IDENTITIES].
+    boolean hasIdentities(CatalogStore.Version seen) throws InterruptedException {
+        return obstacleToIdentities(seen, Set.of()) == null;
+    }
+
+    static StatusRuntimeException notUpgraded(String obstacle) {
+        return refusal(
+                Status.FAILED_PRECONDITION,
+                "found %s; allowed feature level %d, which the cluster reaches soon after all its nodes run this version"
+                        .formatted(obstacle, FeatureLevel.IDENTITIES));
+    }
+
+    /// Names a group or a node that is not known to have [FeatureLevel#IDENTITIES], or returns null.
+    /// Nobody is asked if the documents need that level already.
+    ///
+    /// @param lost the groups that do not count, together with their nodes that do not respond
+    @Nullable String obstacleToIdentities(CatalogStore.Version seen, Set<String> lost)
+            throws InterruptedException {
+        if (needsIdentities(seen.draft())) {
+            return null;
+        }
+        Manifest manifest = seen.manifest();
+        Map<String, Manifest.Replica> unproven = manifest.nodes();
+        Set<String> asked = new TreeSet<>(manifest.groups().keySet());
+        asked.removeAll(lost);
+        Map<String, GroupState> states = survey(asked, _ -> List.of());
+        for (String group : asked) {
+            GroupState state = states.get(group);
+            if (state == null) {
+                return "no response from group " + group;
+            }
+            if (state.getFeatureLevel() < FeatureLevel.IDENTITIES) {
+                return "group %s at feature level %d".formatted(group, state.getFeatureLevel());
+            }
+            state.getVotersList().forEach(unproven::remove);
+            state.getListenersList().forEach(unproven::remove);
+        }
+        Map<String, NodeState> nodes = groups.greet(unproven.values(), false, SURVEY_TIMEOUT);
+        for (String id : unproven.keySet()) {
+            NodeState node = nodes.get(id);
+            if (node == null && Collections.disjoint(lost, NodeChanges.groupsOf(manifest, id))) {
+                return "no response from node " + id;
+            }
+            if (node != null && node.getFeatureLevel() < FeatureLevel.IDENTITIES) {
+                return "an older version on node " + id;
+            }
+        }
+        return null;
+    }
+
+    private static boolean needsIdentities(DocumentDraft documents) {
+        return documents.tenants().values().stream().anyMatch(tenant -> !tenant.getId().isEmpty());
     }
 
     /// Makes the reachable nodes read the documents. A node that does not know a new tenant yet

@@ -26,6 +26,7 @@ import io.lattice.server.catalog.CatalogKeyspace;
 import io.lattice.server.catalog.CatalogManifest;
 import io.lattice.server.catalog.OwnCatalog;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -123,6 +124,7 @@ final class ClusterAccess implements AutoCloseable {
                         .count();
         return NodeState.newBuilder()
                 .setNodeId(nodeId)
+                .setFeatureLevel(FeatureLevel.own())
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
                 .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))
                 .addAllClientUrls(
