@@ -42,12 +42,18 @@ final class TenantPromoteCommand extends AdminCommand {
         importer.refresh();
         boolean arriving = importer.isArriving();
         importer.open(bump);
+        String dropped =
+                importer.droppedRevision() == 0
+                        ? ""
+                        : ". It lacks the changes of revision %d, of which only a part had arrived"
+                                .formatted(importer.droppedRevision());
         say(
                 importer.state(),
-                "tenant %s %s, and serves clients at revision %d"
+                "tenant %s %s, and serves clients at revision %d%s"
                         .formatted(
                                 tenant,
                                 arriving ? "is promoted" : "was promoted before",
-                                importer.revision()));
+                                importer.revision(),
+                                dropped));
     }
 }

@@ -1,5 +1,6 @@
 package io.lattice.statemachine.apply;
 
+import com.google.protobuf.ByteString;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.history.Boundary;
@@ -8,11 +9,13 @@ import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.auth.TokenListener;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.lease.Lessor;
 import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.transfer.HistoryOrder;
+import io.lattice.statemachine.transfer.HistoryReplay;
 import io.lattice.statemachine.transfer.UserRecords;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
@@ -82,10 +85,7 @@ final class ImportOperations {
         }
         Residence known = before.residence();
         if (before.isArriving()) {
-            return known.getSource().equals(source)
-                            && known.getPosition().equals(arrive.getPosition())
-                    ? null
-                    : Refusal.IMPORT_CONFLICT;
+            return arriveAgain(batch, before, arrive);
         }
         if (known.getMove().getRunning()) {
             return Refusal.IMPORT_CONFLICT;
@@ -104,11 +104,55 @@ final class ImportOperations {
                 Residence.newBuilder()
                         .setState(Residence.State.ARRIVING)
                         .setSince(known.getSince())
+                        .setTenantId(known.getTenantId())
                         .setMove(known.getMove())
                         .setSource(source)
                         .setPosition(arrive.getPosition())
                         .build());
         return null;
+    }
+
+    private @Nullable Refusal arriveAgain(
+            EntryBatch batch, Keyspace before, ImportStep.Arrive arrive) {
+        Residence.Builder after = before.residence().toBuilder();
+        if (!after.getSource().equals(arrive.getSource())
+                || !after.getPosition().equals(arrive.getPosition())) {
+            if (!arrive.getReplace() || batch.featureLevel() < FeatureLevel.IDENTITIES) {
+                return Refusal.IMPORT_CONFLICT;
+            }
+            excludeImporters(after)
+                    .setSource(arrive.getSource())
+                    .setPosition(arrive.getPosition())
+                    .clearChangeRevision()
+                    .clearChangeSub()
+                    .clearWhole()
+                    .clearCopied()
+                    .setDiscarding(true);
+        }
+        if (after.getDiscarding()) {
+            discardSome(batch, before, after);
+            batch.setResidence(before.id(), after.build());
+        }
+        return null;
+    }
+
+    /// Makes the next part of every running importer fail, because it continues another state.
+    private static Residence.Builder excludeImporters(Residence.Builder residence) {
+        return residence.setImports(residence.getImports() + 1).clearImporter();
+    }
+
+    private void discardSome(EntryBatch batch, Keyspace before, Residence.Builder residence) {
+        int keyspace = before.id();
+        lessor.dropAll(batch, keyspace);
+        byte[] last = batch.eraseKeys(keyspace, residence.getErasedKey().toByteArray());
+        if (last == null) {
+            batch.erase(keyspace);
+            batch.setBackup(keyspace, before.backup());
+            tokens.takenAll(keyspace);
+            residence.clearDiscarding().clearErasedKey();
+        } else {
+            residence.setErasedKey(ByteString.copyFrom(last));
+        }
     }
 
     private static boolean isLong(String text) {
@@ -119,6 +163,9 @@ final class ImportOperations {
         Residence known = before.residence();
         if (!before.isArriving()) {
             return Refusal.NOT_ARRIVING;
+        }
+        if (known.getDiscarding()) {
+            return Refusal.IMPORT_CONFLICT;
         }
         if (append.getImports() != known.getImports()) {
             boolean repeated =
@@ -200,7 +247,10 @@ final class ImportOperations {
         if (!before.isArriving()) {
             return known.getSource().isEmpty() ? Refusal.NOT_ARRIVING : null;
         }
-        if (!known.getWhole()) {
+        boolean drops = batch.featureLevel() >= FeatureLevel.IDENTITIES;
+        boolean dropsRevision = drops && open.getDropUnfinishedRevision() && known.getCopied();
+        boolean dropsLeases = drops && open.getDropUnusedLeases();
+        if (!known.getWhole() && !dropsRevision) {
             return Refusal.IMPORT_INCOMPLETE;
         }
         long bump = open.getBump();
@@ -208,6 +258,17 @@ final class ImportOperations {
             return Refusal.BAD_IMPORT;
         }
         int keyspace = before.id();
+        if ((dropsRevision || dropsLeases) && batch.hasChangedResidence(keyspace)) {
+            // Both need the stored keys, so they wait for the step's repetition.
+            return null;
+        }
+        if (!known.getWhole()) {
+            dropSomeChanges(batch, keyspace, known);
+            return null;
+        }
+        if (dropsLeases) {
+            lessor.dropUnused(batch, keyspace);
+        }
         if (bump > 0) {
             batch.raiseRevision(keyspace, before.revision() + bump);
             batch.compact(keyspace, before.revision() + bump);
@@ -215,5 +276,28 @@ final class ImportOperations {
         lessor.startImported(batch, keyspace);
         batch.setResidence(keyspace, known.toBuilder().setState(Residence.State.SERVING).build());
         return null;
+    }
+
+    /// Takes one step back towards the end of the revision before the last. After the first copy,
+    /// the end of each revision is a state that the source had.
+    private void dropSomeChanges(EntryBatch batch, int keyspace, Residence known) {
+        Residence.Builder after = excludeImporters(known.toBuilder()).setWhole(true);
+        if (known.getChangeSub() != Integer.MAX_VALUE) {
+            int sub =
+                    batch.dropImported(
+                            keyspace,
+                            new Revision(known.getChangeRevision(), known.getChangeSub()),
+                            lease -> {
+                                if (!lessor.exists(keyspace, lease)) {
+                                    lessor.importLease(
+                                            batch,
+                                            keyspace,
+                                            lease,
+                                            HistoryReplay.UNKNOWN_TTL_SECONDS);
+                                }
+                            });
+            after.setChangeSub(sub).setWhole(sub < 0);
+        }
+        batch.setResidence(keyspace, after.build());
     }
 }

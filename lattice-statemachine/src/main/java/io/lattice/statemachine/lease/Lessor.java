@@ -165,6 +165,15 @@ public final class Lessor {
         }
     }
 
+    /// Removes the leases of a keyspace that have no keys.
+    public void dropUnused(EntryBatch batch, int keyspace) {
+        for (Lease lease : of(keyspace)) {
+            if (!keys.mayHaveKeys(lease.id())) {
+                drop(batch, lease);
+            }
+        }
+    }
+
     /// Starts the TTL of all imported leases of a keyspace.
     public void startImported(EntryBatch batch, int keyspace) {
         for (Lease lease : of(keyspace)) {

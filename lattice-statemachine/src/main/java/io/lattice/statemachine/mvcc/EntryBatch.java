@@ -15,6 +15,7 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.keyspace.Operations;
+import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RecordCache;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Collects all changes of one Raft log entry for a single atomic write to the store. An entry can
@@ -49,6 +51,7 @@ public final class EntryBatch {
     /// The limit on the bytes of the keys that one step of an erasure deletes.
     private static final int ERASED_BYTES_MAX = 1 << 20;
 
+    private final StoreReader store;
     private final WriteBuffer buffer;
     private final Overlay overlay;
     private final StoreMetadata before;
@@ -81,6 +84,7 @@ public final class EntryBatch {
             LeaseLinks links,
             SweepLimits limits,
             long second) {
+        this.store = store;
         this.second = second;
         this.buffer = buffer;
         this.overlay = new Overlay(store, headers, records, counts, before);
@@ -201,6 +205,23 @@ public final class EntryBatch {
             links.attached(change.getLease(), pending.key());
         }
         raiseRevision(keyspace, change.getRevision());
+    }
+
+    /// Returns whether this batch has changed a keyspace's residence. The store then lacks the
+    /// latest steps of its import.
+    public boolean hasChangedResidence(int keyspace) {
+        return !keyspace(keyspace).residence().equals(before.keyspace(keyspace).residence());
+    }
+
+    /// Removes some imported changes from the end of the keyspace's last revision. The revision's
+    /// number stays in use. The caller must check [#hasChangedResidence] first.
+    ///
+    /// @param last the last change that is stored
+    /// @param leases receives the leases of the keys that return
+    /// @return the sub-revision at which to continue, or -1 if no change is left
+    public int dropImported(int keyspace, Revision last, LongConsumer leases) {
+        return new UnfinishedRevision(store, overlay, buffer, keyspace)
+                .dropFrom(last, limits.step(), leases);
     }
 
     /// Raises the revision of a keyspace without a change, unless it is that high already.

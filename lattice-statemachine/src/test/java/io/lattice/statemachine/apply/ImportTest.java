@@ -22,6 +22,7 @@ import io.lattice.proto.history.Users;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.statemachine.Seeds;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.SweepLimits;
@@ -214,6 +215,85 @@ class ImportTest {
             assertThat(count(driver, "a")).isZero();
             assertThat(count(driver, "b")).isEqualTo(1);
         }
+    }
+
+    @Test
+    void aStandbyOpensWithoutItsUnfinishedRevisionAndItsUnusedLeases() throws IOException {
+        List<HistoryRecord> whole =
+                List.of(
+                        change(2, "a", 7, 60),
+                        change(3, "b", 8, 60),
+                        change(4, "b", 0, 0),
+                        boundary(4),
+                        change(5, "c", 0, 0));
+        List<HistoryRecord> unfinished = new ArrayList<>();
+        for (String name : List.of("a", "b", "d", "b", "e")) {
+            HistoryRecord.Builder record =
+                    (name.equals("a") ? change(6, name, 0, 0) : change(6, name, 9, 60)).toBuilder();
+            record.getChangeBuilder().setSub(unfinished.size()).setDeleted(name.equals("a"));
+            unfinished.add(record.build());
+        }
+        ImportStep.Builder open = ImportStep.newBuilder();
+        open.getOpenBuilder().setDropUnfinishedRevision(true).setDropUnusedLeases(true);
+        try (StoreDriver driver = StoreDriver.create(root, new SweepLimits(2, 2))) {
+            step(driver, ARRIVE);
+            step(driver, append(driver, whole));
+            assertThat(step(driver, open)).isEqualTo(refused(Refusal.IMPORT_INCOMPLETE));
+            raiseLevel(driver);
+
+            driver.apply(List.of(commandOf(append(driver, unfinished)), commandOf(open)));
+            while (driver.store().keyspaces().get(KEYSPACE).isArriving()) {
+                assertThat(driver.apply(Collections.nCopies(2, commandOf(open))))
+                        .allMatch(Outcome.Applied.class::isInstance);
+                driver.crash();
+            }
+
+            RangeResponse all = driver.read(query -> query.range(KEYSPACE, range("\0", "\0")));
+            assertThat(all.getCount()).isEqualTo(3);
+            assertThat(all.getKvsList())
+                    .map(found -> found.getModRevision())
+                    .containsExactly(2L, 4L, 5L);
+            assertThat(export(driver, 6)).noneMatch(HistoryRecord::hasChange);
+            assertThat(driver.store().leaseCount(KEYSPACE)).isEqualTo(1);
+            pass(driver, Duration.ofSeconds(60));
+            assertThat(count(driver, "a")).isZero();
+        }
+    }
+
+    @Test
+    void anotherCopyReplacesAStandbyButNeverAServingKeyspace() throws IOException {
+        ImportStep.Builder replace = ImportStep.newBuilder();
+        replace.getArriveBuilder().setSource("other").setReplace(true);
+        try (StoreDriver driver = StoreDriver.create(root, new SweepLimits(2, 1))) {
+            step(driver, ARRIVE);
+            step(
+                    driver,
+                    append(
+                            driver,
+                            List.of(change(5, "a", 7, 60), change(6, "b", 0, 0), boundary(6))));
+            ImportStep.Builder late = append(driver, List.of(boundary(7)));
+            assertThat(step(driver, replace)).isEqualTo(refused(Refusal.IMPORT_CONFLICT));
+            raiseLevel(driver);
+
+            do {
+                step(driver, replace);
+                driver.crash();
+                assertThat(open(driver, 0)).isEqualTo(refused(Refusal.IMPORT_INCOMPLETE));
+                assertThat(step(driver, late)).isEqualTo(refused(Refusal.IMPORT_CONFLICT));
+            } while (driver.store().keyspaces().get(KEYSPACE).residence().getDiscarding());
+            step(driver, append(driver, List.of(change(2, "c", 0, 0), boundary(2))));
+            open(driver, 0);
+
+            assertThat(export(driver, 0)).containsExactly(change(2, "c", 0, 0), boundary(2));
+            assertThat(count(driver, "a")).isZero();
+            assertThat(step(driver, replace)).isEqualTo(refused(Refusal.NOT_EMPTY));
+        }
+    }
+
+    private static void raiseLevel(StoreDriver driver) {
+        Command.Builder raise = Command.newBuilder();
+        raise.getRaiseLevelBuilder().setLevel(FeatureLevel.IDENTITIES);
+        driver.apply(raise.build());
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.Standby;
+import io.lattice.server.backup.restore.StandbyRestart;
 import io.lattice.server.backup.restore.TenantRestore;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.ClusterConnection;
@@ -55,6 +56,18 @@ final class BackupFollowCommand implements Callable<Integer> {
     @Option(names = "--once", description = "End when the standby has all that the backup has.")
     private boolean once;
 
+    @Option(
+            names = "--start-over",
+            description =
+                    "Replace the standby's data with the newest point of the backup, for example after a gap. It cannot be promoted during the copy.")
+    private boolean startOver;
+
+    @Option(
+            names = "--yes",
+            description =
+                    "With --start-over: give up the standby's data even if it is of another timeline, or newer than the backup.")
+    private boolean yes;
+
     @Mixin private BackupSource source = new BackupSource();
 
     @Mixin private ClusterConnection connection = new ClusterConnection();
@@ -71,6 +84,9 @@ final class BackupFollowCommand implements Callable<Integer> {
             String name = archive.onlyTenant(tenant);
             Importer importer = new Importer(cluster, into != null ? into : name);
             try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
+                if (startOver) {
+                    new StandbyRestart(archive, importer).run(name, timelineId, yes, progress);
+                }
                 var _ =
                         TenantRestore.ofBackup(
                                 archive,

@@ -31,7 +31,7 @@ public final class Importer {
     private static final int PART_BYTES = 256 << 10;
 
     /// How long opening waits for a running import to reach its next boundary.
-    private static final Duration OPEN_WAIT = Duration.ofSeconds(15);
+    private static final Duration OPEN_WAIT = Duration.ofSeconds(5);
 
     private static final Duration OPEN_PAUSE = Duration.ofMillis(100);
 
@@ -102,14 +102,17 @@ public final class Importer {
     /// Sends a whole copy, or what is missing of it.
     ///
     /// @param position identifies the copy within its source
-    void copy(String source, String position, ScratchCopy copy, Progress progress)
+    /// @param replace whether to delete another copy that is arriving in the tenant
+    void copy(String source, String position, boolean replace, ScratchCopy copy, Progress progress)
             throws IOException, InterruptedException {
-        step(
-                ImportStep.newBuilder()
-                        .setArrive(
-                                ImportStep.Arrive.newBuilder()
-                                        .setSource(source)
-                                        .setPosition(position)));
+        ImportStep.Arrive.Builder arrive =
+                ImportStep.Arrive.newBuilder()
+                        .setSource(source)
+                        .setPosition(position)
+                        .setReplace(replace);
+        do {
+            step(ImportStep.newBuilder().setArrive(arrive));
+        } while (residence().getDiscarding());
         progress.begin("importing into " + tenant, copy.changes());
         HistorySink sink = sink(position);
         // Skipped changes are read too, so that the progress is true.
@@ -205,24 +208,34 @@ public final class Importer {
         clearPart();
     }
 
-    /// Lets the tenant serve clients. If another process is importing, it waits for a boundary.
+    /// Lets the tenant serve clients. If another process is importing, it waits for a boundary. If none
+    /// comes, it drops the changes of a standby's unfinished revision.
     ///
     /// @param bump the amount by which to raise the revision; if positive, all history is compacted
     public void open(long bump) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + OPEN_WAIT.toNanos();
-        while (true) {
+        ImportStep.Open.Builder open =
+                ImportStep.Open.newBuilder()
+                        .setBump(bump)
+                        .setDropUnusedLeases(TenantRestore.timelineOf(residence()) != null);
+        do {
+            open.setDropUnfinishedRevision(System.nanoTime() - deadline > 0);
             try {
-                step(ImportStep.newBuilder().setOpen(ImportStep.Open.newBuilder().setBump(bump)));
-                return;
+                step(ImportStep.newBuilder().setOpen(open));
             } catch (EtcdException e) {
                 if (!e.is(Refusal.IMPORT_INCOMPLETE)
                         || !residence().getCopied()
-                        || System.nanoTime() - deadline > 0) {
+                        || open.getDropUnfinishedRevision()) {
                     throw e;
                 }
+                Thread.sleep(OPEN_PAUSE);
             }
-            Thread.sleep(OPEN_PAUSE);
-        }
+        } while (isArriving());
+    }
+
+    /// Returns the unfinished revision whose changes [#open] has dropped, or 0.
+    public long droppedRevision() {
+        return residence().getChangeSub() < 0 ? residence().getChangeRevision() : 0;
     }
 
     private void step(ImportStep.Builder step) throws IOException, InterruptedException {

@@ -45,6 +45,9 @@ public final class Standby {
 
     private @Nullable Link importedLink;
 
+    /// The id of the tenant whose data the standby holds, or null before the first poll.
+    private @Nullable String tenantId;
+
     /// Whether the last poll succeeded. The next call tells the cluster, which reports a stalled standby.
     private boolean caughtUp;
 
@@ -54,6 +57,15 @@ public final class Standby {
 
         StuckException(String problem, @Nullable Exception cause) {
             super(problem, cause);
+        }
+    }
+
+    /// The tenant no longer holds the copy that this process has followed into.
+    private static final class ReplacedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        ReplacedException(String problem) {
+            super(problem);
         }
     }
 
@@ -87,10 +99,13 @@ public final class Standby {
                 caughtUp = true;
                 healthyNanos = System.nanoTime();
                 reported = "";
+            } catch (ReplacedException e) {
+                throw e;
             } catch (IOException e) {
                 caughtUp = false;
                 if (e instanceof EtcdException refused && refused.is(Refusal.NOT_ARRIVING)) {
-                    return;
+                    // The next poll finds out whether the tenant was promoted or erased.
+                    continue;
                 }
                 boolean lasting =
                         e instanceof StuckException
@@ -121,8 +136,15 @@ public final class Standby {
     /// has chosen that timeline.
     private void requireCurrentTimeline() throws IOException, InterruptedException {
         for (ErasureMark erasure : ErasureMark.list(archive.store(), timeline.tenant())) {
-            if (!chosen && erasure.timeline().equals(timeline) && isStillArriving()) {
-                throw stuck(erasure.describe(), null);
+            if (!chosen
+                    && erasure.timeline().equals(timeline)
+                    && isEndedBy(erasure)
+                    && isStillArriving()) {
+                throw new StuckException(
+                        "%s. The standby %s keeps its data at revision %d. Erase it too, or promote it"
+                                .formatted(
+                                        erasure.describe(), importer.tenant(), importer.revision()),
+                        null);
             }
         }
         for (TimelineId other : Catalog.timelineIds(archive.store(), timeline.tenant())) {
@@ -138,6 +160,15 @@ public final class Standby {
                         null);
             }
         }
+    }
+
+    private boolean isEndedBy(ErasureMark erasure) throws IOException {
+        Timeline rest =
+                Timeline.listFrom(
+                        archive.store(),
+                        timeline,
+                        Point.parse(importer.residence().getPosition()).sequence());
+        return rest.objects().isEmpty() || erasure.ends(rest);
     }
 
     /// Imports the segments that the tenant lacks. Returns false if the tenant has been promoted.
@@ -166,6 +197,7 @@ public final class Standby {
                 throw stuck(
                         Chain.missingBefore(archive.store(), timeline, segments.getFirst()), null);
             }
+            requireOneOwner(segments);
             importAll(segments);
         } catch (BadObjectException e) {
             throw stuck(String.valueOf(e.getMessage()), e);
@@ -174,6 +206,16 @@ public final class Standby {
                 "lattice: tenant %s is at revision %d, of %s%n",
                 importer.tenant(), importer.revision(), Moments.format(newest.second()));
         return true;
+    }
+
+    private void requireOneOwner(List<ObjectName.Segment> segments) throws IOException {
+        if (tenantId == null) {
+            tenantId = StandbyRestart.tenantId(archive, timeline, segments.getFirst());
+        }
+        String found = StandbyRestart.tenantId(archive, timeline, segments.getLast());
+        if (!found.equals(tenantId)) {
+            throw new StuckException(StandbyRestart.otherTenant(timeline, importer), null);
+        }
     }
 
     private void importAll(List<ObjectName.Segment> segments) throws IOException {
@@ -205,13 +247,19 @@ public final class Standby {
 
     private StuckException stuck(String problem, @Nullable Exception cause) {
         return new StuckException(
-                "%s. The standby %s stays at revision %d, where it can be promoted. If that cannot be corrected, follow the backup into an unused tenant"
+                "%s. The standby %s stays at revision %d, where it can be promoted. To replace it with the newest point of the backup, run this command once with --start-over"
                         .formatted(problem, importer.tenant(), importer.revision()),
                 cause);
     }
 
     private boolean isStillArriving() throws IOException, InterruptedException {
         importer.refresh(caughtUp);
+        if (!timeline.equals(TenantRestore.timelineOf(importer.residence()))
+                || !importer.residence().getCopied()) {
+            throw new ReplacedException(
+                    "tenant %s no longer holds the copy of %s: it was erased or has started over. Run this command again to follow into it"
+                            .formatted(importer.tenant(), timeline));
+        }
         return importer.isArriving();
     }
 }

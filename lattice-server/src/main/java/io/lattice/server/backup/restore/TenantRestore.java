@@ -40,7 +40,7 @@ public final class TenantRestore {
                                 workDirectory,
                                 SNAPSHOT_KEYSPACE,
                                 (database, _) -> load(file, database, progress))) {
-                    importer.copy(source, "", copy, progress);
+                    importer.copy(source, "", false, copy, progress);
                 }
             }
         }
@@ -94,9 +94,18 @@ public final class TenantRestore {
         String source = BACKUP + restore.timeline();
         importer.requireSource(source);
         try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
-            importer.copy(source, restore.point().toString(), copy, progress);
+            importer.copy(source, restore.point().toString(), false, copy, progress);
         }
         return true;
+    }
+
+    /// Replaces a standby's data with a point of a backup, once that is whole in a temporary store.
+    static void replace(Archive archive, Restore restore, Importer importer, Progress progress)
+            throws IOException, InterruptedException {
+        try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
+            importer.copy(
+                    BACKUP + restore.timeline(), restore.point().toString(), true, copy, progress);
+        }
     }
 
     /// Returns the timeline that a tenant imports or has imported, or null if there is none.
