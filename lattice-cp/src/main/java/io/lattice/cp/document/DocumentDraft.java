@@ -1,28 +1,68 @@
 package io.lattice.cp.document;
 
 import com.google.protobuf.Message;
+import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// A set of documents that is being read or edited, and has not been validated yet. The maps are
 /// mutable, so one thread owns a draft.
-///
-/// @param impliedGroups the groups that exist without a document
-public record DocumentDraft(
-        SortedMap<String, TenantDocument> tenants,
-        SortedMap<String, GroupDocument> groups,
-        SortedMap<String, NodeDocument> nodes,
-        Set<String> impliedGroups) {
+public final class DocumentDraft {
+    private final SortedMap<String, TenantDocument> tenants = new TreeMap<>();
+    private final SortedMap<String, GroupDocument> groups = new TreeMap<>();
+    private final SortedMap<String, NodeDocument> nodes = new TreeMap<>();
+    private final Set<String> impliedGroups;
+    private AccessDocument access = AccessDocument.getDefaultInstance();
+
     /// Creates an empty draft.
+    ///
+    /// @param impliedGroups the groups that exist without a document
     public DocumentDraft(Set<String> impliedGroups) {
-        this(new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), impliedGroups);
+        this.impliedGroups = impliedGroups;
+    }
+
+    public SortedMap<String, TenantDocument> tenants() {
+        return tenants;
+    }
+
+    public SortedMap<String, GroupDocument> groups() {
+        return groups;
+    }
+
+    public SortedMap<String, NodeDocument> nodes() {
+        return nodes;
+    }
+
+    public Set<String> impliedGroups() {
+        return impliedGroups;
+    }
+
+    /// Returns the access document. An empty one is not stored.
+    public AccessDocument access() {
+        return access;
+    }
+
+    public void setAccess(AccessDocument document) {
+        access = document;
+    }
+
+    private boolean hasAccess() {
+        return !access.equals(AccessDocument.getDefaultInstance());
+    }
+
+    /// Returns whether only nodes with feature level 4 can read the documents.
+    public boolean needsIdentities() {
+        return hasAccess()
+                || tenants.values().stream().anyMatch(tenant -> !tenant.getId().isEmpty());
     }
 
     /// Returns the names of all groups, with or without a document.
@@ -54,6 +94,9 @@ public record DocumentDraft(
         tenants.forEach((name, document) -> all.put(ManifestDocuments.TENANTS + name, document));
         groups.forEach((name, document) -> all.put(ManifestDocuments.GROUPS + name, document));
         nodes.forEach((name, document) -> all.put(ManifestDocuments.NODES + name, document));
+        if (hasAccess()) {
+            all.put(ManifestDocuments.ACCESS, access);
+        }
         return all;
     }
 
@@ -63,6 +106,22 @@ public record DocumentDraft(
         tenants.forEach((name, document) -> ordered.tenants.put(name, DocumentOrder.of(document)));
         groups.forEach((name, document) -> ordered.groups.put(name, DocumentOrder.of(document)));
         ordered.nodes.putAll(nodes);
+        ordered.access = DocumentOrder.of(access);
         return ordered;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof DocumentDraft draft
+                && draft.tenants.equals(tenants)
+                && draft.groups.equals(groups)
+                && draft.nodes.equals(nodes)
+                && draft.access.equals(access)
+                && draft.impliedGroups.equals(impliedGroups);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(tenants, groups, nodes, access, impliedGroups);
     }
 }

@@ -1,5 +1,7 @@
 package io.lattice.cp.document;
 
+import io.lattice.proto.manifest.AccessDocument;
+import io.lattice.proto.manifest.FirstListing;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.Identities;
 import io.lattice.proto.manifest.LeaseTtl;
@@ -7,6 +9,8 @@ import io.lattice.proto.manifest.Quotas;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.TreeSet;
 
 /// Normalizes manifest documents (the descriptions of tenants and Raft groups) so that equivalent
 /// documents are equal. It sorts the lists whose order has no meaning and drops empty sections.
@@ -34,6 +38,17 @@ final class DocumentOrder {
             ordered.clearLeaseTtl();
         }
         return ordered.build();
+    }
+
+    static AccessDocument of(AccessDocument document) {
+        return AccessDocument.newBuilder()
+                .addAllAdministrators(new TreeSet<>(document.getAdministratorsList()))
+                .addAllRevoked(new LinkedHashSet<>(document.getRevokedList()))
+                .addAllShared(
+                        document.getSharedList().stream()
+                                .sorted(Comparator.comparing(FirstListing::getIdentity))
+                                .toList())
+                .build();
     }
 
     static GroupDocument of(GroupDocument document) {

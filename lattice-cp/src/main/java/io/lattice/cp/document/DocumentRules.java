@@ -2,7 +2,9 @@ package io.lattice.cp.document;
 
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.cp.policy.CompactionPolicy;
+import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.AutoCompaction;
+import io.lattice.proto.manifest.FirstListing;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.LeaseTtl;
 import io.lattice.proto.manifest.NodeDocument;
@@ -54,6 +56,7 @@ final class DocumentRules {
         rules.nodes();
         rules.tenants.forEach(rules::tenant);
         rules.tenantsTogether();
+        rules.access(draft.access());
         return rules.problems;
     }
 
@@ -64,6 +67,35 @@ final class DocumentRules {
     private void name(String key, String name) {
         if (!Shape.NAME.matches(name)) {
             add(key, "", "the name " + JsonDocument.quote(name), Shape.NAME.allowed());
+        }
+    }
+
+    private void access(AccessDocument access) {
+        String key = ManifestDocuments.ACCESS;
+        access.getAdministratorsList()
+                .forEach(identity -> shape(key, "administrators", identity, Shape.IDENTITY));
+        access.getRevokedList()
+                .forEach(identity -> shape(key, "revoked", identity, Shape.IDENTITY));
+        Set<String> shared = new HashSet<>();
+        for (FirstListing listing : access.getSharedList()) {
+            shape(key, "shared.identity", listing.getIdentity(), Shape.IDENTITY);
+            shape(key, "shared.tenant", listing.getTenant(), Shape.NAME);
+            if (!shared.add(listing.getIdentity())) {
+                add(
+                        key,
+                        "shared",
+                        JsonDocument.quote(listing.getIdentity()) + " twice",
+                        "each identity once");
+            }
+        }
+        int bytes = Revocations.bytes(access);
+        if (bytes > Revocations.BYTES_MAX) {
+            add(
+                    key,
+                    "",
+                    bytes + " bytes",
+                    "at most %d: after `lattice cluster close`, the oldest revocations make room"
+                            .formatted(Revocations.BYTES_MAX));
         }
     }
 
@@ -193,6 +225,9 @@ final class DocumentRules {
         range(key, "routingEpoch", tenant.getRoutingEpoch(), 1, Long.MAX_VALUE);
         groupName(key, "group", tenant.getGroup());
         stay(key, tenant);
+        if (!tenant.getId().isEmpty()) {
+            shape(key, "id", tenant.getId(), Shape.NAME);
+        }
         if (tenant.hasWatchIdleTimeoutMs()) {
             range(
                     key,

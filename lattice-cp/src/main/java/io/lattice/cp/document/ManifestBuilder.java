@@ -1,11 +1,13 @@
 package io.lattice.cp.document;
 
+import io.lattice.cp.manifest.AccessRules;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.cp.policy.CompactionPolicy;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
+import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.AutoCompaction;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.LeaseTtl;
@@ -38,7 +40,13 @@ final class ManifestBuilder {
                 .nodes()
                 .forEach((id, node) ->
                         nodes.put(id, new Manifest.Replica(id, node.getRaftAddress())));
-        return new Manifest(tenants, groups, nodes, digest);
+        AccessDocument access = documents.access();
+        AccessRules rules =
+                new AccessRules(
+                        Set.copyOf(access.getAdministratorsList()),
+                        Set.copyOf(access.getRevokedList()),
+                        Revocations.firstTenants(access));
+        return new Manifest(tenants, groups, nodes, rules, digest);
     }
 
     private static Manifest.Tenant tenant(
@@ -59,7 +67,8 @@ final class ManifestBuilder {
                                 : defaults.watchIdleTimeout(),
                         compaction(document.getAutoCompaction(), defaults.compaction())),
                 new Manifest.Stay(
-                        document.getSince(), document.getMoveTo(), document.getMoveEpoch()));
+                        document.getSince(), document.getMoveTo(), document.getMoveEpoch()),
+                document.getId());
     }
 
     private static CompactionPolicy compaction(AutoCompaction given, CompactionPolicy otherwise) {

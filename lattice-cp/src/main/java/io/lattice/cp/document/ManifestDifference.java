@@ -88,7 +88,7 @@ public record ManifestDifference(
             String at = path.isEmpty() ? member.getKey() : path + "." + member.getKey();
             switch (member.getValue()) {
                 case JsonObject nested -> flatten(at, nested, fields);
-                case JsonArray array when !array.isEmpty() && array.get(0).isJsonObject() -> {
+                case JsonArray array when at.equals("replicas") -> {
                     for (JsonElement element : array) {
                         JsonObject replica = element.getAsJsonObject();
                         flatten(

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.Sha256;
+import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.TenantDocument;
@@ -34,6 +35,9 @@ public final class ManifestDocuments {
     /// The key prefix of all documents.
     public static final String PREFIX = "/clustor/v1/";
 
+    /// The key of the access document.
+    public static final String ACCESS = PREFIX + "access";
+
     static final String TENANTS = PREFIX + "tenants/";
     static final String GROUPS = PREFIX + "groups/";
     static final String NODES = PREFIX + "nodes/";
@@ -46,6 +50,7 @@ public final class ManifestDocuments {
     private final SortedMap<String, TenantDocument> tenants;
     private final SortedMap<String, GroupDocument> groups;
     private final SortedMap<String, NodeDocument> nodes;
+    private final AccessDocument access;
     private final Set<String> impliedGroups;
     private final Supplier<String> digest = Suppliers.memoize(() -> digest(canonical()));
 
@@ -53,6 +58,7 @@ public final class ManifestDocuments {
         this.tenants = Collections.unmodifiableSortedMap(valid.tenants());
         this.groups = Collections.unmodifiableSortedMap(valid.groups());
         this.nodes = Collections.unmodifiableSortedMap(valid.nodes());
+        this.access = valid.access();
         this.impliedGroups = valid.impliedGroups();
     }
 
@@ -76,6 +82,13 @@ public final class ManifestDocuments {
     /// @param values every key under [#PREFIX]
     public static Outcome parse(Map<String, ByteString> values) {
         return parse(values, new DocumentDraft(Set.of()));
+    }
+
+    /// Returns as much of the documents as can be parsed, whether or not they are valid.
+    static DocumentDraft readable(Map<String, ByteString> values) {
+        DocumentDraft draft = new DocumentDraft(Set.of());
+        values.forEach((key, value) -> read(key, value, draft, new ArrayList<>()));
+        return draft;
     }
 
     /// Parses documents into a draft that may have others already, and validates all of them.
@@ -109,13 +122,18 @@ public final class ManifestDocuments {
             NodeDocument.Builder node = NodeDocument.newBuilder();
             read(key, json, node, problems);
             draft.nodes().put(key.substring(NODES.length()), node.build());
+        } else if (key.equals(ACCESS)) {
+            AccessDocument.Builder access = AccessDocument.newBuilder();
+            read(key, json, access, problems);
+            draft.setAccess(access.build());
         } else {
             problems.add(
                     new Problem(
                             key,
                             "",
                             "a key of an unknown kind",
-                            TENANTS + "<tenant>, " + GROUPS + "<group> and " + NODES + "<node>"));
+                            "%s<tenant>, %s<group>, %s<node> and %s"
+                                    .formatted(TENANTS, GROUPS, NODES, ACCESS)));
         }
     }
 
@@ -165,7 +183,13 @@ public final class ManifestDocuments {
         draft.tenants().putAll(tenants);
         draft.groups().putAll(groups);
         draft.nodes().putAll(nodes);
+        draft.setAccess(access);
         return draft;
+    }
+
+    /// Returns the access document, which is empty if none is stored.
+    public AccessDocument access() {
+        return access;
     }
 
     /// Returns the node documents by node id.
@@ -203,7 +227,10 @@ public final class ManifestDocuments {
         DocumentDraft draft = new DocumentDraft(Set.of());
         read(key, value, draft, problems);
         return problems.isEmpty()
-                ? CanonicalJson.of(Iterables.getOnlyElement(draft.ordered().byKey().values()))
+                ? CanonicalJson.of(
+                        Iterables.getOnlyElement(
+                                draft.ordered().byKey().values(),
+                                AccessDocument.getDefaultInstance()))
                 : null;
     }
 
@@ -245,6 +272,9 @@ public final class ManifestDocuments {
             nodes.forEach((name, document) -> allNodes.add(name, CanonicalJson.of(document)));
             file.add(ManifestFiles.NODES, allNodes);
         }
+        if (!access.equals(AccessDocument.getDefaultInstance())) {
+            file.add(ManifestFiles.ACCESS, CanonicalJson.of(access));
+        }
         return new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create().toJson(file);
     }
 
@@ -267,12 +297,13 @@ public final class ManifestDocuments {
         return other instanceof ManifestDocuments documents
                 && documents.tenants.equals(tenants)
                 && documents.groups.equals(groups)
-                && documents.nodes.equals(nodes);
+                && documents.nodes.equals(nodes)
+                && documents.access.equals(access);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(tenants, groups, nodes);
+        return Objects.hash(tenants, groups, nodes, access);
     }
 
     @Override

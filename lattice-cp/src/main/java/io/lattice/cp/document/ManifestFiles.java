@@ -2,6 +2,7 @@ package io.lattice.cp.document;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.TenantDocument;
@@ -13,14 +14,16 @@ import java.util.TreeMap;
 
 /// Reads manifest documents (the descriptions of tenants and Raft groups) from JSON files. Each
 /// file is an object with the members `groups`, `tenants` and `nodes`, each of which maps names
-/// to documents. Several files are merged into one set.
+/// to documents, and `access`, which is one document. Several files are merged into one set.
 public final class ManifestFiles {
     static final String GROUPS = "groups";
     static final String TENANTS = "tenants";
     static final String NODES = "nodes";
+    static final String ACCESS = "access";
 
     private final DocumentDraft draft = new DocumentDraft(Set.of());
     private final List<Problem> problems = new ArrayList<>();
+    private boolean hasAccess;
 
     /// Adds a file.
     ///
@@ -54,15 +57,26 @@ public final class ManifestFiles {
                                         kind,
                                         NodeDocument.getDefaultInstance(),
                                         draft.nodes());
+                        case ACCESS -> readAccess(documents, sink);
                         default -> {
                             sink.problem(
                                     kind,
                                     "a member that does not exist",
-                                    String.join(", ", GROUPS, TENANTS, NODES));
+                                    String.join(", ", GROUPS, TENANTS, NODES, ACCESS));
                             documents.skip();
                         }
                     }
                 });
+    }
+
+    private void readAccess(JsonDocument document, JsonDocument.Sink sink) {
+        AccessDocument.Builder access = AccessDocument.newBuilder();
+        document.message(access, ACCESS);
+        if (hasAccess) {
+            sink.problem(ACCESS, "the document twice", "each document once");
+        }
+        hasAccess = true;
+        draft.setAccess(access.build());
     }
 
     @SuppressWarnings("unchecked") // A message's builder builds messages of the same type.
@@ -89,18 +103,35 @@ public final class ManifestFiles {
     }
 
     /// Overlays the files' documents on the existing ones, replacing those with the same key, and
-    /// validates the result.
+    /// validates the result. The revocations stay, and so do the administrators unless the files
+    /// have an access document.
     ///
     /// @param before the control plane's contents, which may be invalid because the files may
     ///     repair them
     /// @param prune whether to drop the documents that are not in the files
     public ManifestDocuments.Outcome over(Map<String, ByteString> before, boolean prune) {
-        if (prune || !problems.isEmpty()) {
+        if (!problems.isEmpty()) {
             return alone();
         }
-        Map<String, ByteString> values = new TreeMap<>(before);
+        Map<String, ByteString> values = new TreeMap<>(prune ? Map.of() : before);
+        if (hasAccess) {
+            values.remove(ManifestDocuments.ACCESS);
+        } else if (before.containsKey(ManifestDocuments.ACCESS)) {
+            values.put(ManifestDocuments.ACCESS, before.get(ManifestDocuments.ACCESS));
+        }
         draft.byKey().forEach((key, document) -> values.put(key, json(document)));
-        return ManifestDocuments.parse(values);
+        ManifestDocuments.Outcome outcome = ManifestDocuments.parse(values);
+        if (!(outcome instanceof ManifestDocuments.Outcome.Good(ManifestDocuments documents))) {
+            return outcome;
+        }
+        DocumentDraft earlier = ManifestDocuments.readable(before);
+        DocumentDraft edited = documents.draft();
+        // Otherwise an older node may follow these documents, and the nodes keep the record
+        // themselves.
+        if (earlier.needsIdentities() || edited.needsIdentities()) {
+            Revocations.record(earlier, edited);
+        }
+        return edited.check();
     }
 
     private static ByteString json(Message document) {

@@ -60,12 +60,15 @@ public final class ManifestSteps {
     }
 
     private static String stay(TenantDocument tenant) {
-        return "since %d, moveTo %s, moveEpoch %d, erasing %b"
+        return "since %d, moveTo %s, moveEpoch %d, erasing %b%s"
                 .formatted(
                         tenant.getSince(),
                         JsonDocument.quote(tenant.getMoveTo()),
                         tenant.getMoveEpoch(),
-                        tenant.getErasing());
+                        tenant.getErasing(),
+                        tenant.getId().isEmpty()
+                                ? ""
+                                : ", id " + JsonDocument.quote(tenant.getId()));
     }
 
     /// Requires a common voter. Nodes that know none of the former voters would bootstrap the group

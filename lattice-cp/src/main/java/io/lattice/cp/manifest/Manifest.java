@@ -23,12 +23,14 @@ import org.jspecify.annotations.Nullable;
 /// @param tenants by name
 /// @param groups by id
 /// @param registeredNodes the nodes that are registered, whether or not a group has them, by id
+/// @param access the administrators and the revoked identities
 /// @param digest "sha256:" and hexadecimal digits: the same on every node that has the same
 ///     manifest
 public record Manifest(
         Map<String, Tenant> tenants,
         Map<String, Group> groups,
         Map<String, Replica> registeredNodes,
+        AccessRules access,
         String digest) {
     /// The manifest without tenants or groups, which a node uses until it receives one.
     public static final Manifest EMPTY = new Manifest(Map.of(), Map.of());
@@ -65,7 +67,7 @@ public record Manifest(
 
     /// Creates a manifest that has no source documents. Its digest is computed from its values.
     public Manifest(Map<String, Tenant> tenants, Map<String, Group> groups) {
-        this(tenants, groups, Map.of(), digest(tenants, groups));
+        this(tenants, groups, Map.of(), AccessRules.NONE, digest(tenants, groups));
     }
 
     /// Returns all nodes by id: those of the groups, and the registered ones.
@@ -80,7 +82,12 @@ public record Manifest(
     public Manifest withTenants(Map<String, Tenant> replaced) {
         Map<String, Tenant> all = new HashMap<>(tenants);
         all.putAll(replaced);
-        return new Manifest(all, groups, registeredNodes, digest);
+        return new Manifest(all, groups, registeredNodes, access, digest);
+    }
+
+    /// Returns a copy with other access rules. The digest stays the same.
+    public Manifest withAccess(AccessRules rules) {
+        return new Manifest(tenants, groups, registeredNodes, rules, digest);
     }
 
     private static String digest(Map<String, Tenant> tenants, Map<String, Group> groups) {
@@ -97,6 +104,7 @@ public record Manifest(
     /// @param quota its rate and storage limits
     /// @param service its service settings
     /// @param stay since when it is in its group, and whether it is to move
+    /// @param id distinguishes it from other tenants of its name; empty for the name's original owner
     public record Tenant(
             int keyspace,
             String group,
@@ -105,7 +113,8 @@ public record Manifest(
             LeaseTtlPolicy leaseTtl,
             QuotaPolicy quota,
             Service service,
-            Stay stay) {
+            Stay stay,
+            String id) {
         public Tenant {
             if (keyspace < 1) {
                 throw new IllegalArgumentException(
@@ -131,7 +140,7 @@ public record Manifest(
                 LeaseTtlPolicy leaseTtl,
                 QuotaPolicy quota,
                 Service service) {
-            this(keyspace, group, routingEpoch, access, leaseTtl, quota, service, Stay.ALWAYS);
+            this(keyspace, group, routingEpoch, access, leaseTtl, quota, service, Stay.ALWAYS, "");
         }
 
         /// Returns this tenant as it is after a move.
@@ -144,7 +153,8 @@ public record Manifest(
                     leaseTtl,
                     quota,
                     service,
-                    new Stay(epoch, "", epoch));
+                    new Stay(epoch, "", epoch),
+                    id);
         }
 
         /// Creates a tenant with the default service settings.

@@ -262,7 +262,7 @@ class ManifestDocumentsTest {
                                 + " leaseTtl.minSeconds says",
                         "/clustor/v1/tenants/a b: found the name \"a b\"; allowed " + name,
                         "/clustor/v1/tenant/acme: found a key of an unknown kind; allowed"
-                                + " /clustor/v1/tenants/<tenant>, /clustor/v1/groups/<group> and /clustor/v1/nodes/<node>");
+                                + " /clustor/v1/tenants/<tenant>, /clustor/v1/groups/<group>, /clustor/v1/nodes/<node> and /clustor/v1/access");
     }
 
     @Test

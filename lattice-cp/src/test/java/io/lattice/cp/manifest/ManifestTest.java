@@ -137,7 +137,8 @@ class ManifestTest {
                         new QuotaPolicy(1, 2, 3, QuotaPolicy.SpaceRecovery.AUTOMATIC),
                         new Manifest.Service(
                                 false, Duration.ofSeconds(4), new CompactionPolicy.Revisions(5)),
-                        new Manifest.Stay(6, "g2", 8));
+                        new Manifest.Stay(6, "g2", 8),
+                        "");
         Manifest.Replica listener =
                 new Manifest.Replica("n2", "h2:2380", List.of("http://a", "http://b"));
         Manifest.Group synced =

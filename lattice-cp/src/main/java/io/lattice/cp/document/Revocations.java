@@ -1,0 +1,86 @@
+package io.lattice.cp.document;
+
+import io.lattice.proto.manifest.AccessDocument;
+import io.lattice.proto.manifest.FirstListing;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Keeps the access document consistent with edits of the identities that tenants and administrators have.
+public final class Revocations {
+    /// The limit of the access document's text. At the limit, a closed cluster forgets its oldest
+    /// revocations. An open cluster would admit those certificates again, so its edit is invalid.
+    static final int BYTES_MAX = 768 << 10;
+
+    private Revocations() {}
+
+    /// Updates the access document of an edited draft. Every identity that either draft revokes or
+    /// that the earlier one lists is revoked, unless the edited one lists it. An identity that several
+    /// tenants list stays with the one that had it first. The result needs feature level 4.
+    public static void record(DocumentDraft earlier, DocumentDraft edited) {
+        SortedMap<String, List<String>> before = tenantsByIdentity(earlier);
+        SortedMap<String, List<String>> after = tenantsByIdentity(edited);
+        SequencedSet<String> revoked = new LinkedHashSet<>(earlier.access().getRevokedList());
+        revoked.addAll(edited.access().getRevokedList());
+        revoked.addAll(before.keySet());
+        revoked.addAll(earlier.access().getAdministratorsList());
+        revoked.removeIf(
+                identity -> after.containsKey(identity) || !Shape.IDENTITY.matches(identity));
+        edited.access().getAdministratorsList().forEach(revoked::remove);
+
+        Map<String, String> first = firstTenants(earlier.access());
+        before.forEach((identity, tenants) -> {
+            if (tenants.size() == 1) {
+                first.put(identity, tenants.getFirst());
+            }
+        });
+        first.putAll(firstTenants(edited.access()));
+        AccessDocument.Builder access =
+                edited.access().toBuilder().clearShared().clearRevoked().addAllRevoked(revoked);
+        after.forEach((identity, tenants) -> {
+            String tenant = first.get(identity);
+            if (tenant != null && tenants.size() > 1 && tenants.contains(tenant)) {
+                access.addSharedBuilder().setIdentity(identity).setTenant(tenant);
+            }
+        });
+
+        if (access.getAdministratorsCount() > 0) {
+            int excess = bytes(access.build()) - BYTES_MAX;
+            while (excess > 0 && !revoked.isEmpty()) {
+                excess -= revoked.removeFirst().length();
+            }
+            access.clearRevoked().addAllRevoked(revoked);
+        }
+        edited.setAccess(access.build());
+    }
+
+    /// Returns the first tenant of each shared identity.
+    static Map<String, String> firstTenants(AccessDocument access) {
+        Map<String, String> first = new HashMap<>();
+        for (FirstListing listing : access.getSharedList()) {
+            first.put(listing.getIdentity(), listing.getTenant());
+        }
+        return first;
+    }
+
+    static int bytes(AccessDocument access) {
+        return CanonicalJson.of(access).toString().getBytes(StandardCharsets.UTF_8).length;
+    }
+
+    private static SortedMap<String, List<String>> tenantsByIdentity(DocumentDraft draft) {
+        SortedMap<String, List<String>> tenants = new TreeMap<>();
+        draft.tenants()
+                .forEach((name, tenant) -> {
+                    for (String identity : tenant.getIdentities().getCertificatesList()) {
+                        tenants.computeIfAbsent(identity, _ -> new ArrayList<>()).add(name);
+                    }
+                });
+        return tenants;
+    }
+}
