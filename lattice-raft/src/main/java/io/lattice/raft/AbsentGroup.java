@@ -58,6 +58,7 @@ record AbsentGroup(
                                 .toList())
                 .setRestored(restored)
                 .setPublicId(identity.founders().publicId(group))
+                .setLogId(identity.founders().logId(group))
                 .build();
     }
 }

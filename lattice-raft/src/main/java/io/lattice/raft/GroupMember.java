@@ -260,6 +260,11 @@ public final class GroupMember {
         return host.identity().founders().publicId(group.id());
     }
 
+    /// Returns the id that no other log has, or 0 if version 0.3.0 or earlier has founded the log.
+    public long logId() {
+        return host.identity().founders().logId(group.id());
+    }
+
     /// Opens the group and, on the first start, founds or joins it. Returns when this node is a
     /// member. The group may not have a leader yet.
     ///

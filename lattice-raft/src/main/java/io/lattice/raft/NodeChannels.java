@@ -3,14 +3,8 @@ package io.lattice.raft;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
-import io.grpc.Status;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import io.lattice.raft.peer.PeerTls;
 import java.util.Map;
 import java.util.UUID;
@@ -26,16 +20,13 @@ public final class NodeChannels implements AutoCloseable {
     /// How much of one call's responses may wait on this node for its client.
     public static final int WINDOW_BYTES = 256 << 10;
 
-    private static final Metadata.Key<String> CLUSTER =
-            Metadata.Key.of("lattice-cluster", Metadata.ASCII_STRING_MARSHALLER);
-
     /// A node that is silent for this long is pinged. gRPC allows no shorter time.
     private static final int PING_AFTER_SECONDS = 10;
 
     private static final int PING_TIMEOUT_SECONDS = 5;
     private static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    private final Metadata cluster = new Metadata();
+    private final ClusterHeaders headers;
     private final @Nullable PeerTls tls;
     private final Map<Target, Link> links = new ConcurrentHashMap<>();
 
@@ -46,28 +37,9 @@ public final class NodeChannels implements AutoCloseable {
     /// Creates the connections, without opening any.
     ///
     /// @param tls the TLS settings, or null for plain text
-    public NodeChannels(UUID clusterId, @Nullable PeerTls tls) {
-        this.cluster.put(CLUSTER, clusterId.toString());
+    public NodeChannels(UUID clusterId, ClusterLife life, @Nullable PeerTls tls) {
+        this.headers = new ClusterHeaders(clusterId, life);
         this.tls = tls;
-    }
-
-    /// Returns an interceptor that refuses the calls of another cluster's nodes.
-    static ServerInterceptor sameCluster(UUID clusterId) {
-        String own = clusterId.toString();
-        return new ServerInterceptor() {
-            @Override
-            public <Q, A> ServerCall.Listener<Q> interceptCall(
-                    ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                if (own.equals(headers.get(CLUSTER))) {
-                    return next.startCall(call, headers);
-                }
-                call.close(
-                        Status.PERMISSION_DENIED.withDescription(
-                                "lattice: this node has another cluster.name"),
-                        new Metadata());
-                return new ServerCall.Listener<>() {};
-            }
-        };
     }
 
     /// Returns the channel to a Raft address, "host:port". It may not be connected.
@@ -98,7 +70,7 @@ public final class NodeChannels implements AutoCloseable {
         NettyChannelBuilder builder =
                 NettyChannelBuilder.forTarget(target.address)
                         .proxyDetector(_ -> null)
-                        .intercept(MetadataUtils.newAttachHeadersInterceptor(cluster))
+                        .intercept(headers)
                         .directExecutor()
                         .keepAliveTime(PING_AFTER_SECONDS, TimeUnit.SECONDS)
                         .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -166,12 +166,12 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /// Offers a service to the other nodes of the cluster. Its calls start on the event loops of the
+    /// Offers a service to the other nodes of one life. Its calls start on the event loops of the
     /// Raft port, and must not block them.
-    public void serve(ServerServiceDefinition service) {
+    public void serve(ServerServiceDefinition service, ClusterLife life) {
         services.add(
                 ServerInterceptors.intercept(
-                        service, NodeChannels.sameCluster(parts.settings().node().clusterId())));
+                        service, new ClusterHeaders(parts.settings().node().clusterId(), life)));
     }
 
     /// Returns the id of the node whose data a directory holds, or empty if it holds none.

@@ -17,6 +17,7 @@ import io.lattice.proto.peer.NodeState;
 import io.lattice.proto.peer.StepReply;
 import io.lattice.proto.peer.StepRequest;
 import io.lattice.proto.store.Residence;
+import io.lattice.raft.ClusterLife;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /// Calls `lattice.peer.v1.Groups` for a Raft group: directly if this node serves the group, and
 /// otherwise through one of its members. A call that gets no response is repeated until its timeout,
@@ -35,8 +37,10 @@ public final class GroupClient {
 
     private final MemberChoice members;
     private final GroupsService local;
+    private final ClusterLife life;
 
-    public GroupClient(MemberChoice members, GroupsService local) {
+    public GroupClient(MemberChoice members, GroupsService local, ClusterLife life) {
+        this.life = life;
         this.members = members;
         this.local = local;
     }
@@ -135,32 +139,65 @@ public final class GroupClient {
         return reply.getResidence();
     }
 
-    /// Returns the states of those nodes that respond in time, by node id.
+    /// Returns the states of those nodes that respond in time and belong to this life, by node id.
     ///
     /// @param refresh whether they first read the manifest again
     public Map<String, NodeState> greet(
             Collection<Manifest.Replica> nodes, boolean refresh, Duration timeout)
             throws InterruptedException {
-        GreetRequest request = GreetRequest.newBuilder().setRefresh(refresh).build();
-        Deadline deadline = Blocking.deadline(timeout);
-        CallOptions timed = CallOptions.DEFAULT.withDeadline(deadline);
+        Map<String, NodeState> states =
+                greetAnyLife(nodes, GreetRequest.newBuilder().setRefresh(refresh).build(), timeout);
+        states.values().removeIf(this::isStranger);
+        return states;
+    }
+
+    /// Returns whether a node is known to belong to another life than this node.
+    public boolean isStranger(NodeState node) {
+        boolean unknown =
+                life.id().isEmpty() || (node.hasLife() && node.getLife().getId().isEmpty());
+        return !unknown && !life.admits(node.getLife());
+    }
+
+    /// Returns the states of those nodes that respond in time, by node id.
+    public Map<String, NodeState> greetAnyLife(
+            Collection<Manifest.Replica> nodes, GreetRequest request, Duration timeout)
+            throws InterruptedException {
+        CallOptions timed = CallOptions.DEFAULT.withDeadline(Blocking.deadline(timeout));
         // A node that has just started must not miss a change because the last connection to it
         // failed.
-        CallOptions options = refresh ? timed.withWaitForReady() : timed;
+        CallOptions options = request.getRefresh() ? timed.withWaitForReady() : timed;
         Map<String, NodeState> states = new HashMap<>();
-        Blocking.askAll(
-                        nodes,
-                        node -> {
-                            Channel channel = members.channelTo(node);
-                            return channel == null
-                                    ? local.call(GroupsGrpc.getGreetMethod(), request, deadline)
-                                    : call(channel, GroupsGrpc.getGreetMethod(), request, options);
-                        })
+        callAll(nodes, GroupsGrpc.getGreetMethod(), request, options)
                 .forEach((node, state) -> {
                     if (state.getNodeId().equals(node.nodeId())) {
                         states.put(node.nodeId(), state);
                     }
                 });
         return states;
+    }
+
+    /// Calls a method on several nodes at once, and returns the responses of those that succeed.
+    ///
+    /// @param options must have a deadline
+    public <Q, A> Map<Manifest.Replica, A> callAll(
+            Collection<Manifest.Replica> nodes,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            CallOptions options)
+            throws InterruptedException {
+        Deadline deadline = Objects.requireNonNull(options.getDeadline());
+        return Blocking.askAll(
+                nodes,
+                node -> {
+                    Channel channel = members.channelTo(node);
+                    return channel == null
+                            ? local.call(method, request, deadline)
+                            : call(channel, method, request, options);
+                });
+    }
+
+    /// Tries a member first in later calls for its group.
+    public void prefer(String group, String nodeId) {
+        members.noteLeader(group, nodeId);
     }
 }

@@ -121,7 +121,12 @@ public final class Formation {
     ///
     /// @param founders the Raft identities to found the log with; empty if this node has to join
     /// @param publicId the cluster id that clients see; see [PublicIds]
-    record Entry(List<String> founders, long publicId) {}
+    /// @param joinedLogId the [id][Founders#logId] of the log that this node joins
+    record Entry(List<String> founders, long publicId, long joinedLogId) {
+        Entry(List<String> founders, long publicId) {
+            this(founders, publicId, 0);
+        }
+    }
 
     /// Blocks until it is clear whether this node founds a log or joins an existing one.
     Entry entry() throws InterruptedException {
@@ -165,7 +170,10 @@ public final class Formation {
                         wanted.name(),
                         formed.keySet(),
                         raftId);
-                return new Entry(List.of(), PublicIds.ofExistingLog(formed.values()));
+                return new Entry(
+                        List.of(),
+                        PublicIds.ofExistingLog(formed.values(), ProbeReply::getPublicId),
+                        PublicIds.ofExistingLog(formed.values(), ProbeReply::getLogId));
             }
             if (isWanted
                     && formed.isEmpty()

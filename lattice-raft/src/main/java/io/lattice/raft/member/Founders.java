@@ -16,6 +16,7 @@ public final class Founders implements AutoCloseable {
     private static final String FETCHING = "fetching.";
     private static final String EMPTIED = "emptied.";
     private static final String PUBLIC_ID = "public_id.";
+    private static final String LOG_ID = "log_id.";
 
     private final IdentityFile file;
     private final Map<String, String> identity;
@@ -26,11 +27,17 @@ public final class Founders implements AutoCloseable {
     private boolean closed; // guarded by this
 
     /// The persisted facts about this node's Raft log in one group.
-    private record Group(List<String> founders, long publicId, boolean logMade, Progress progress) {
-        static final Group UNKNOWN = new Group(List.of(), 0, false, Progress.SETTLED);
+    private record Group(
+            List<String> founders, long publicId, long logId, boolean logMade, Progress progress) {
+        static final Group UNKNOWN = new Group(List.of(), 0, 0, false, Progress.SETTLED);
 
         Group with(Progress changed) {
-            return new Group(founders, publicId, logMade, changed);
+            return new Group(founders, publicId, logId, logMade, changed);
+        }
+
+        /// Returns the log's id if the log has this cluster id, and otherwise 0.
+        long logIdOf(long otherPublicId) {
+            return otherPublicId == publicId ? logId : 0;
         }
     }
 
@@ -68,6 +75,7 @@ public final class Founders implements AutoCloseable {
                                 founding.isEmpty() ? List.of() : List.of(founding.split(",")),
                                 Long.parseUnsignedLong(
                                         stored.getProperty(PUBLIC_ID + group, "0"), 16),
+                                Long.parseUnsignedLong(stored.getProperty(LOG_ID + group, "0"), 16),
                                 Boolean.parseBoolean(stored.getProperty(LOG_MADE + group)),
                                 progress(stored, group)));
             }
@@ -93,13 +101,22 @@ public final class Founders implements AutoCloseable {
         return group(group).founders();
     }
 
-    /// Records the founders of a group. Call it before the log is created.
+    /// Records the founders of a group, of which this node is one. Call it before the log is created.
     ///
-    /// @param raftIds the founders' identities; empty if this node joins
+    /// @param raftIds the founders' identities
     /// @param publicId the cluster id that clients see; see [#publicId]
     public void note(UUID group, List<String> raftIds, long publicId) throws IOException {
-        Progress progress = raftIds.isEmpty() ? Progress.FETCHING : Progress.SETTLED;
-        store(group, new Group(List.copyOf(raftIds), publicId, isLogMade(group), progress));
+        long logId =
+                publicId == PublicIds.BY_NAME ? 0 : PublicIds.ofNewLog(group, raftIds, List.of());
+        store(
+                group,
+                new Group(
+                        List.copyOf(raftIds), publicId, logId, isLogMade(group), Progress.SETTLED));
+    }
+
+    /// Records the ids of a log that this node joins. Call it before the log is created.
+    void noteJoining(UUID group, long publicId, long logId) throws IOException {
+        store(group, new Group(List.of(), publicId, logId, isLogMade(group), Progress.FETCHING));
     }
 
     /// Records in one write that this node is the sole founder of the given groups.
@@ -107,7 +124,8 @@ public final class Founders implements AutoCloseable {
         Map<UUID, Group> founded = new TreeMap<>();
         for (UUID id : ids) {
             long publicId = PublicIds.ofNewLog(id, List.of(raftId), List.of());
-            founded.put(id, new Group(List.of(raftId), publicId, false, Progress.SETTLED));
+            founded.put(
+                    id, new Group(List.of(raftId), publicId, publicId, false, Progress.SETTLED));
         }
         store(founded);
     }
@@ -117,13 +135,26 @@ public final class Founders implements AutoCloseable {
     ///
     /// @param publicId the client-visible cluster id of the group that the node would join
     void forget(UUID group, long publicId) throws IOException {
-        store(group, new Group(List.of(), publicId, true, Progress.EMPTIED));
+        store(
+                group,
+                new Group(
+                        List.of(),
+                        publicId,
+                        group(group).logIdOf(publicId),
+                        true,
+                        Progress.EMPTIED));
     }
 
     /// Returns the cluster id that clients of a group see. It is 0 for a group that a node of
     /// version 0.2.0 has founded, whose id is derived from the cluster's name.
     public long publicId(UUID group) {
         return group(group).publicId();
+    }
+
+    /// Returns the id that no other log has, or 0 if version 0.3.0 or earlier has founded the log. It
+    /// equals [#publicId] unless the log continues an etcd, whose cluster id its copies may share.
+    public long logId(UUID group) {
+        return group(group).logId();
     }
 
     /// Returns whether this identity has ever had a log in the group, and so may have voted. If
@@ -136,7 +167,14 @@ public final class Founders implements AutoCloseable {
     public void noteLogMade(UUID group) throws IOException {
         if (!isLogMade(group)) {
             Group known = group(group);
-            store(group, new Group(known.founders(), known.publicId(), true, known.progress()));
+            store(
+                    group,
+                    new Group(
+                            known.founders(),
+                            known.publicId(),
+                            known.logId(),
+                            true,
+                            known.progress()));
         }
     }
 
@@ -156,7 +194,9 @@ public final class Founders implements AutoCloseable {
     void notePublicId(UUID group, long publicId) throws IOException {
         Group known = group(group);
         if (publicId != PublicIds.BY_NAME && publicId != known.publicId()) {
-            store(group, new Group(known.founders(), publicId, known.logMade(), known.progress()));
+            store(
+                    group,
+                    new Group(known.founders(), publicId, 0, known.logMade(), known.progress()));
         }
     }
 
@@ -189,6 +229,9 @@ public final class Founders implements AutoCloseable {
             content.setProperty(LOG_MADE + of, Boolean.toString(stored.logMade()));
             if (stored.publicId() != 0) {
                 content.setProperty(PUBLIC_ID + of, Long.toHexString(stored.publicId()));
+            }
+            if (stored.logId() != 0) {
+                content.setProperty(LOG_ID + of, Long.toHexString(stored.logId()));
             }
             if (stored.progress() != Progress.SETTLED) {
                 content.setProperty(FETCHING + of, Boolean.toString(true));

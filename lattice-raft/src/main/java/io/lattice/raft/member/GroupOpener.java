@@ -127,11 +127,12 @@ public final class GroupOpener {
         RaftFolders folders = new RaftFolders(settings.walDirectory(), entered.id());
         if (!hasLog) {
             Formation.Entry entry = entry();
-            known.note(entered.id(), entry.founders(), entry.publicId());
             if (entry.founders().isEmpty()) {
+                known.noteJoining(entered.id(), entry.publicId(), entry.joinedLogId());
                 // The other nodes have the restored state too, plus all later changes.
                 restored.putBack();
             } else {
+                known.note(entered.id(), entry.founders(), entry.publicId());
                 LOG.info("founding group {} with {}", entered.name(), entry.founders());
                 takeRestored(entered);
                 // Clients keep seeing etcd's cluster id, so the term must continue from etcd's.

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 
 /// Chooses the public id of a Raft group: the cluster id that its clients see.
 ///
@@ -42,10 +43,10 @@ final class PublicIds {
         return one != BY_NAME && other != BY_NAME && one != other;
     }
 
-    /// Returns the id of a log that other nodes have.
-    static long ofExistingLog(Collection<ProbeReply> members) {
+    /// Returns an id of a log that other nodes have.
+    static long ofExistingLog(Collection<ProbeReply> members, ToLongFunction<ProbeReply> idOf) {
         return members.stream()
-                .map(ProbeReply::getPublicId)
+                .mapToLong(idOf)
                 .filter(id -> id != BY_NAME)
                 .findFirst()
                 .orElse(BY_NAME);

@@ -1,10 +1,10 @@
 package io.lattice.server.catalog;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupHandlers;
@@ -19,7 +19,8 @@ import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.proto.peer.CatalogCopy;
-import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.CatalogCopyOrBuilder;
+import io.lattice.proto.peer.CatalogHistory;
 import io.lattice.proto.peer.ReadCatalogRequest;
 import io.lattice.proto.peer.WriteCatalogReply;
 import io.lattice.proto.peer.WriteCatalogRequest;
@@ -27,40 +28,35 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.txn.Outcome;
+import java.util.List;
 import java.util.Objects;
 
 /// Reads and writes the catalog in its keyspace, on a member of the first group. The documents are
 /// ordinary keys, and each change is one transaction.
-public final class CatalogKeyspace {
+final class CatalogKeyspace {
     private static final int KEYSPACE = StandaloneManifest.CATALOG_KEYSPACE;
     private static final ByteString EDGE = ByteString.copyFrom(new byte[1]);
 
-    /// Every change puts this key, so that one comparison detects deletions too.
-    private static final ByteString CHANGED = ByteString.copyFromUtf8("changed");
+    /// Every change puts this key, so that one comparison detects deletions too. Its value is the catalog's history.
+    static final ByteString CHANGED = ByteString.copyFromUtf8("changed");
 
     /// A change must fit into one log entry.
     private static final int CHANGE_BYTES_MAX = 4 << 20;
 
     private final GroupsService service;
-    private final ManifestSource manifests;
+    private final CatalogManifest manifests;
+    private final LifeKeeper life;
 
-    private CatalogKeyspace(GroupsService service, ManifestSource manifests) {
+    CatalogKeyspace(GroupsService service, CatalogManifest manifests, LifeKeeper life) {
         this.service = service;
         this.manifests = manifests;
+        this.life = life;
     }
 
-    /// Adds the handlers that read and write the catalog to the service.
-    public static void addTo(GroupsService service, ManifestSource manifests) {
-        CatalogKeyspace catalog = new CatalogKeyspace(service, manifests);
-        service.handle(GroupsGrpc.getReadCatalogMethod(), catalog::read);
-        service.handle(GroupsGrpc.getWriteCatalogMethod(), catalog::write);
-    }
-
-    private CatalogCopy read(ReadCatalogRequest request, Deadline deadline)
-            throws InterruptedException {
+    CatalogCopy read(ReadCatalogRequest request, Deadline deadline) throws InterruptedException {
         GroupHandle group = service.member(StandaloneManifest.GROUP);
         Blocking.catchUp(group, deadline);
-        CatalogCopy.Builder copy = stored(group, request.getKnownRevision());
+        CatalogCopy.Builder copy = stored(group, request).setLife(life.current());
         Manifest.Group members =
                 Objects.requireNonNull(manifests.current().groups().get(StandaloneManifest.GROUP));
         for (Manifest.Replica member : members.members()) {
@@ -75,27 +71,78 @@ public final class CatalogKeyspace {
         return copy.build();
     }
 
-    /// Returns the catalog as a member has it, without the documents if the revision is known.
-    static CatalogCopy.Builder stored(GroupHandle group, long knownRevision) {
+    /// Returns the catalog as a member has it, without the documents if the caller knows them.
+    static CatalogCopy.Builder stored(GroupHandle group, ReadCatalogRequest known) {
         try (ReadView view = group.store().view()) {
-            CatalogCopy.Builder copy =
-                    CatalogCopy.newBuilder().setRevision(view.revision(KEYSPACE));
-            if (copy.getRevision() != knownRevision) {
-                RangeRequest all = RangeRequest.newBuilder().setKey(EDGE).setRangeEnd(EDGE).build();
-                for (KeyValue document :
-                        new QueryExecutor(view).range(KEYSPACE, all).getKvsList()) {
-                    if (!document.getKey().equals(CHANGED)) {
-                        copy.addDocumentsBuilder()
-                                .setKeyBytes(document.getKey())
-                                .setValue(document.getValue());
-                    }
-                }
-            }
-            return copy;
+            return stored(view, known);
         }
     }
 
-    private WriteCatalogReply write(WriteCatalogRequest request, Deadline deadline)
+    static CatalogCopy.Builder stored(ReadView view, ReadCatalogRequest known) {
+        CatalogCopy.Builder copy =
+                CatalogCopy.newBuilder()
+                        .setRevision(view.revision(KEYSPACE))
+                        .setHistory(history(view));
+        if (!isKnown(copy, known)) {
+            for (KeyValue document : keys(view)) {
+                if (!document.getKey().equals(CHANGED)) {
+                    copy.addDocumentsBuilder()
+                            .setKeyBytes(document.getKey())
+                            .setValue(document.getValue());
+                }
+            }
+        }
+        return copy;
+    }
+
+    /// Returns whether a response leaves the documents out.
+    static boolean isKnown(CatalogCopyOrBuilder response, ReadCatalogRequest known) {
+        return response.getRevision() == known.getKnownRevision()
+                && (!response.hasHistory()
+                        || !known.hasKnownHistory()
+                        || response.getHistory().equals(known.getKnownHistory()));
+    }
+
+    static List<KeyValue> keys(ReadView view) {
+        return new QueryExecutor(view)
+                .range(KEYSPACE, RangeRequest.newBuilder().setKey(EDGE).setRangeEnd(EDGE).build())
+                .getKvsList();
+    }
+
+    private static CatalogHistory history(ReadView view) {
+        KeyValue changed =
+                new QueryExecutor(view)
+                                .range(KEYSPACE, RangeRequest.newBuilder().setKey(CHANGED).build())
+                                .getKvsList()
+                                .stream()
+                                .findFirst()
+                                .orElse(KeyValue.getDefaultInstance());
+        try {
+            return changed.getValue().isEmpty()
+                    ? CatalogHistories.unnamed(changed.getVersion())
+                    : CatalogHistory.parseFrom(changed.getValue());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("the catalog's history cannot be read", e);
+        }
+    }
+
+    WriteCatalogReply write(WriteCatalogRequest request, Deadline deadline)
+            throws InterruptedException {
+        List<RivalCopies.Rival> rivals = manifests.rivals();
+        if (!rivals.isEmpty()) {
+            throw RivalCopies.refusal(rivals.getFirst().nodeId());
+        }
+        GroupHandle group = service.member(StandaloneManifest.GROUP);
+        Blocking.catchUp(group, deadline);
+        CatalogHistory history;
+        try (ReadView view = group.store().view()) {
+            history = history(view);
+        }
+        return write(request, history, deadline);
+    }
+
+    /// Stores a change that follows a history.
+    WriteCatalogReply write(WriteCatalogRequest request, CatalogHistory history, Deadline deadline)
             throws InterruptedException {
         GroupHandle group = service.member(StandaloneManifest.GROUP);
         GroupHandlers.requireUpgraded(StandaloneManifest.GROUP, group.featureLevel());
@@ -112,7 +159,11 @@ public final class CatalogKeyspace {
                 .setTarget(Compare.CompareTarget.MOD)
                 .setResult(Compare.CompareResult.LESS)
                 .setModRevision(request.getRevision() + 1);
-        txn.addSuccessBuilder().getRequestPutBuilder().setKey(CHANGED);
+        txn.addSuccessBuilder()
+                .getRequestPutBuilder()
+                .setKey(CHANGED)
+                .setValue(
+                        CatalogHistories.changedBy(life.current().getId(), history).toByteString());
         request.getPutMap()
                 .forEach((key, value) ->
                         txn.addSuccessBuilder()

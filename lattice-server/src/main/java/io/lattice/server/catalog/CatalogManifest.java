@@ -11,6 +11,7 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.CatalogCopy;
+import io.lattice.proto.peer.ReadCatalogRequest;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,12 +31,12 @@ import org.slf4j.LoggerFactory;
 /// from then on from the catalog, as do the other groups and nodes.
 ///
 /// The node serves by its last copy for any time, because the fence makes outdated routing harmless.
-/// Thread-safe.
+/// A catalog that lacks changes of that copy never replaces it. Thread-safe.
 public final class CatalogManifest implements ManifestSource {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogManifest.class);
     private static final String FIRST = StandaloneManifest.GROUP;
 
-    private final CatalogFile file;
+    private final CheckedFile<CatalogCopy> file;
     private final TenantDefaults defaults;
     private final Map<String, Manifest.Tenant> configured;
 
@@ -47,6 +48,9 @@ public final class CatalogManifest implements ManifestSource {
 
     /// Whether the file is kept up to date. Guarded by this.
     private boolean saving;
+
+    /// Guarded by this.
+    private final RivalCopies rivals = new RivalCopies();
 
     /// A copy of the catalog, and what follows from it.
     ///
@@ -66,7 +70,7 @@ public final class CatalogManifest implements ManifestSource {
     public CatalogManifest(
             Path dataDirectory, Manifest configured, TenantDefaults defaults, boolean founder)
             throws IOException {
-        this.file = new CatalogFile(dataDirectory);
+        this.file = new CheckedFile<>(dataDirectory.resolve("CATALOG"), CatalogCopy.parser());
         this.defaults = defaults;
         this.configured = configured.tenants();
         this.founder = founder;
@@ -80,12 +84,15 @@ public final class CatalogManifest implements ManifestSource {
         warnIfIgnored();
     }
 
-    private static CatalogDocuments parse(CatalogCopy copy, CatalogDocuments earlier)
-            throws IOException {
+    static CatalogDocuments parse(CatalogCopy copy, CatalogDocuments earlier) throws IOException {
+        return earlier.replacedBy(values(copy));
+    }
+
+    static Map<String, ByteString> values(CatalogCopy copy) {
         Map<String, ByteString> values = new HashMap<>();
         copy.getDocumentsList()
                 .forEach(document -> values.put(document.getKey(), document.getValue()));
-        return earlier.replacedBy(values);
+        return values;
     }
 
     private Held hold(CatalogCopy copy, CatalogDocuments documents, Manifest.Group known) {
@@ -100,7 +107,7 @@ public final class CatalogManifest implements ManifestSource {
                         : documents.manifest(defaults, implied));
     }
 
-    private static Manifest.Group firstGroup(CatalogCopy copy) {
+    static Manifest.Group firstGroup(CatalogCopy copy) {
         List<Manifest.Replica> voters = new ArrayList<>();
         List<Manifest.Replica> listeners = new ArrayList<>();
         for (Replica member : copy.getFirstGroupList()) {
@@ -165,22 +172,43 @@ public final class CatalogManifest implements ManifestSource {
         follower.accept(held.manifest);
     }
 
-    /// Takes up what the first group has responded.
+    /// Returns the request whose response leaves the documents out if this node has them.
+    ReadCatalogRequest request() {
+        CatalogCopy copy = held.copy;
+        return ReadCatalogRequest.newBuilder()
+                .setKnownRevision(copy.getRevision())
+                .setKnownHistory(CatalogHistories.of(copy))
+                .build();
+    }
+
+    /// Takes up the first group's response to [#request]. Returns false, and changes nothing, if that
+    /// catalog lacks changes of this node's copy.
     ///
     /// @throws IOException if this version cannot read the documents
-    synchronized void accept(CatalogCopy response) throws IOException {
+    synchronized boolean accept(CatalogCopy response) throws IOException {
         Held before = held;
-        boolean same = response.getRevision() == before.copy.getRevision();
-        CatalogCopy.Builder copy = (same ? before.copy : response).toBuilder().clearFirstGroup();
-        if (!founder) {
-            copy.addAllFirstGroup(response.getFirstGroupList());
+        boolean same = CatalogKeyspace.isKnown(response, request());
+        if (!same && !CatalogHistories.continues(response, before.copy)) {
+            return false;
         }
-        if (same && copy.getFirstGroupList().equals(before.copy.getFirstGroupList())) {
-            return;
+        CatalogCopy.Builder next =
+                (same ? before.copy : response)
+                        .toBuilder()
+                                .clearFirstGroup()
+                                .setLife(
+                                        response.hasLife()
+                                                ? response.getLife()
+                                                : before.copy.getLife());
+        if (!founder) {
+            next.addAllFirstGroup(response.getFirstGroupList());
+        }
+        CatalogCopy copy = next.build();
+        if (!rivals.settle(copy) && copy.equals(before.copy)) {
+            return true;
         }
         held =
                 hold(
-                        copy.build(),
+                        copy,
                         same ? before.documents : parse(response, before.documents),
                         before.first);
         if (before.documents.isEmpty()) {
@@ -188,6 +216,43 @@ public final class CatalogManifest implements ManifestSource {
         }
         follower.accept(held.manifest);
         save();
+        return true;
+    }
+
+    /// Records that a node, which may be this one, keeps a copy against the first group's catalog.
+    ///
+    /// @throws IOException if this version cannot read the documents
+    synchronized void noteRival(String nodeId, CatalogCopy copy) throws IOException {
+        if (rivals.note(
+                new RivalCopies.Rival(
+                        nodeId, copy, parse(copy, held.documents), System.nanoTime()))) {
+            LOG.error(
+                    "the catalog in group g1 lacks changes of the copy on node {}, which keeps that copy: `lattice status` says what to do",
+                    nodeId);
+            publishAgain();
+        }
+    }
+
+    /// Forgets the rival copies of nodes that have stopped.
+    synchronized void expireRivals() {
+        if (rivals.expire()) {
+            publishAgain();
+        }
+    }
+
+    private void publishAgain() {
+        held = hold(held.copy, held.documents, held.first);
+        follower.accept(held.manifest);
+    }
+
+    synchronized List<RivalCopies.Rival> rivals() {
+        return rivals.all();
+    }
+
+    /// Returns the nodes that keep their copies against the first group's catalog. The one with the
+    /// most changes comes first.
+    public List<String> rivalNodes() {
+        return rivals().stream().map(RivalCopies.Rival::nodeId).toList();
     }
 
     /// Keeps the file up to date from now on. The node must have locked its data directory. A node
@@ -205,7 +270,7 @@ public final class CatalogManifest implements ManifestSource {
 
     private void save() {
         try {
-            if (saving) {
+            if (saving && (hasCatalog() || !founder)) {
                 file.write(held.copy);
             }
         } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.lattice.server.catalog;
 
+import io.grpc.CallOptions;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
@@ -7,14 +8,24 @@ import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.placement.CatalogStore;
+import io.lattice.proto.peer.CatalogCopy;
+import io.lattice.proto.peer.DisputeCatalogReply;
+import io.lattice.proto.peer.DisputeCatalogRequest;
 import io.lattice.proto.peer.GroupsGrpc;
-import io.lattice.proto.peer.ReadCatalogRequest;
+import io.lattice.proto.peer.Life;
 import io.lattice.proto.peer.WriteCatalogRequest;
+import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -38,7 +49,9 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     /// For how long after its confirmation a copy may take members out of a group.
     private static final Duration FRESH = Duration.ofSeconds(10);
 
+    private final String nodeId;
     private final CatalogManifest manifest;
+    private final LifeKeeper life;
     private final GroupClient groups;
     private final Supplier<@Nullable GroupHandle> firstGroup;
 
@@ -52,17 +65,29 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     ///
     /// @param firstGroup supplies this node's member of the first group, or null if it serves none
     public OwnCatalog(
+            String nodeId,
             CatalogManifest manifest,
+            LifeKeeper life,
             GroupClient groups,
             Supplier<@Nullable GroupHandle> firstGroup) {
+        this.nodeId = nodeId;
         this.manifest = manifest;
+        this.life = life;
         this.groups = groups;
         this.firstGroup = firstGroup;
     }
 
+    /// Adds the handlers of the catalog's methods to the service.
+    public void addTo(GroupsService service) {
+        CatalogKeyspace keyspace = new CatalogKeyspace(service, manifest, life);
+        service.handle(GroupsGrpc.getReadCatalogMethod(), keyspace::read);
+        service.handle(GroupsGrpc.getWriteCatalogMethod(), keyspace::write);
+        service.handle(GroupsGrpc.getDisputeCatalogMethod(), (request, _) -> hear(request));
+    }
+
     /// Waits until the catalog lists a node that is not in the first group. A node that was listed
     /// before does not wait, because it may have groups that need it.
-    public void awaitListed(String nodeId, String raftAddress) throws InterruptedException {
+    public void awaitListed(String raftAddress) throws InterruptedException {
         if (manifest.isSaving() && manifest.current().nodes().containsKey(nodeId)) {
             return;
         }
@@ -89,17 +114,24 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     /// caught up by now, so a node that has lost its copy does not serve by its configuration.
     ///
     /// @throws IOException if this version cannot read the catalog
-    public void start() throws IOException {
+    public void start() throws IOException, InterruptedException {
         GroupHandle member = firstGroup.get();
         if (member != null) {
             reading.lock();
             try {
-                manifest.accept(
-                        CatalogKeyspace.stored(member, manifest.held().copy().getRevision())
-                                .build());
+                // A member without a leader may be behind its own copy, so only the poll disputes.
+                var _ =
+                        manifest.accept(
+                                CatalogKeyspace.stored(member, manifest.request())
+                                        .setLife(life.current())
+                                        .build());
             } finally {
                 reading.unlock();
             }
+        }
+        if (member != null && life.isNew() && manifest.current().groups().size() > 1) {
+            // Surviving nodes dispute an outdated catalog before this node serves clients by it.
+            var _ = groups.greet(manifest.current().nodes().values(), true, POLL_PAUSE);
         }
         manifest.startSaving();
         thread.start();
@@ -109,11 +141,10 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         try {
             while (true) {
                 try {
+                    manifest.expireRivals();
                     if (needsPoll()) {
-                        var _ = read(POLL_PAUSE);
+                        var _ = tryRead();
                     }
-                } catch (StatusRuntimeException e) {
-                    LOG.debug("the catalog was not read", e);
                 } catch (RuntimeException e) {
                     LOG.error("the catalog cannot be followed at the moment", e);
                 }
@@ -124,11 +155,24 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         }
     }
 
+    /// Reads the catalog, and returns whether that has succeeded within two seconds.
+    public boolean tryRead() throws InterruptedException {
+        try {
+            var _ = read(POLL_PAUSE);
+            return true;
+        } catch (StatusRuntimeException e) {
+            LOG.debug("the catalog was not read", e);
+            return false;
+        }
+    }
+
     /// A member of a cluster's only group sees every change in its own store.
     private boolean needsPoll() {
         GroupHandle member = firstGroup.get();
         CatalogManifest.Held held = manifest.held();
         return member == null
+                || !held.copy().getLife().equals(life.current())
+                || !manifest.rivals().isEmpty()
                 || held.manifest().groups().size() > 1
                 || member.keyspace(StandaloneManifest.CATALOG_KEYSPACE).revision()
                         != held.copy().getRevision();
@@ -148,23 +192,86 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         long asked = System.nanoTime();
         reading.lockInterruptibly();
         try {
-            ReadCatalogRequest request =
-                    ReadCatalogRequest.newBuilder()
-                            .setKnownRevision(manifest.held().copy().getRevision())
-                            .build();
             Duration left = timeout.minusNanos(System.nanoTime() - asked);
-            manifest.accept(groups.call(FIRST, GroupsGrpc.getReadCatalogMethod(), request, left));
+            CatalogCopy response =
+                    groups.call(FIRST, GroupsGrpc.getReadCatalogMethod(), manifest.request(), left);
+            requireNoStranger(response.getLife());
+            if (!manifest.accept(response)) {
+                dispute(response);
+                throw RivalCopies.refusal(nodeId);
+            }
+            life.adopt(response.getLife());
             confirmedNanos = asked;
             return new Read(manifest.held());
         } catch (IOException e) {
             LOG.error("the catalog is refused, and the one before stays in force", e);
-            throw Status.FAILED_PRECONDITION
-                    .withDescription("lattice: " + e.getMessage())
-                    .withCause(e)
-                    .asRuntimeException();
+            throw unreadable(e);
         } finally {
             reading.unlock();
         }
+    }
+
+    /// Refuses the response of another life while this node's own first group runs. A copy of the
+    /// cluster then has the address of a member that is down.
+    private void requireNoStranger(Life responding) throws InterruptedException {
+        Life own = life.current();
+        if (own.getId().isEmpty() || ClusterLife.isSame(own, responding)) {
+            return;
+        }
+        Optional<String> member = life.livingMember();
+        member.ifPresent(node -> groups.prefer(FIRST, node));
+        if (member.isPresent() || responding.getId().isEmpty()) {
+            throw Status.UNAVAILABLE
+                    .withDescription(
+                            "lattice: found another life of the cluster at an address of group g1; allowed life "
+                                    + own.getId())
+                    .asRuntimeException();
+        }
+    }
+
+    /// Tells the nodes that may serve by a catalog that this node has refused it.
+    private void dispute(CatalogCopy refused) throws IOException, InterruptedException {
+        CatalogManifest.Held held = manifest.held();
+        manifest.noteRival(nodeId, held.copy());
+        Map<String, Manifest.Replica> nodes = new HashMap<>(held.manifest().nodes());
+        CatalogManifest.firstGroup(refused)
+                .members()
+                .forEach(member -> nodes.put(member.nodeId(), member));
+        nodes.remove(nodeId);
+        DisputeCatalogRequest request =
+                DisputeCatalogRequest.newBuilder()
+                        .setNodeId(nodeId)
+                        .setCopy(held.copy())
+                        .setDisputedLife(refused.getLife().getId())
+                        .build();
+        var _ =
+                groups.callAll(
+                        nodes.values(),
+                        GroupsGrpc.getDisputeCatalogMethod(),
+                        request,
+                        CallOptions.DEFAULT.withDeadline(Blocking.deadline(POLL_PAUSE)));
+    }
+
+    private DisputeCatalogReply hear(DisputeCatalogRequest request) {
+        // A dispute may arrive after the change that has settled it.
+        boolean settled =
+                !manifest.rivalNodes().contains(nodeId)
+                        && CatalogHistories.continues(manifest.held().copy(), request.getCopy());
+        try {
+            if (!settled && request.getDisputedLife().equals(life.current().getId())) {
+                manifest.noteRival(request.getNodeId(), request.getCopy());
+            }
+            return DisputeCatalogReply.getDefaultInstance();
+        } catch (IOException e) {
+            throw unreadable(e);
+        }
+    }
+
+    static StatusRuntimeException unreadable(IOException failure) {
+        return Status.FAILED_PRECONDITION
+                .withDescription("lattice: " + failure.getMessage())
+                .withCause(failure)
+                .asRuntimeException();
     }
 
     private final class Read implements Version {
@@ -176,7 +283,10 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
 
         @Override
         public long revision() {
-            return held.copy().getRevision();
+            // Epochs follow from this number, so it must not fall when a catalog is rebuilt.
+            return Math.max(
+                    held.copy().getRevision(),
+                    Revision.EMPTY + CatalogHistories.count(held.copy()));
         }
 
         @Override
@@ -194,7 +304,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
             ManifestDifference change = edited.draft().since(held.documents().draft());
             WriteCatalogRequest request =
                     WriteCatalogRequest.newBuilder()
-                            .setRevision(revision())
+                            .setRevision(held.copy().getRevision())
                             .putAllPut(change.put())
                             .addAllDeleted(change.deleted())
                             .build();

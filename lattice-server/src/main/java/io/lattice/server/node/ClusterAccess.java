@@ -18,19 +18,20 @@ import io.lattice.gateway.placement.GroupMoves;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.NodeState;
+import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupMember;
 import io.lattice.raft.NodeChannels;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.peer.PeerTls;
-import io.lattice.server.catalog.CatalogKeyspace;
 import io.lattice.server.catalog.CatalogManifest;
+import io.lattice.server.catalog.LifeKeeper;
 import io.lattice.server.catalog.OwnCatalog;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -48,6 +49,9 @@ final class ClusterAccess implements AutoCloseable {
     private final LatticeConfig config;
     private final Manifests manifests;
     private final LiveTenants tenants;
+    private final ClusterLife life;
+    private final LifeKeeper lifeKeeper;
+    private final CopyGuard copyGuard;
     private final NodeChannels channels;
     private final MemberChoice members;
     private final GroupsService service = new GroupsService(this::served);
@@ -67,21 +71,36 @@ final class ClusterAccess implements AutoCloseable {
             LatticeConfig config,
             Manifests manifests,
             LiveTenants tenants,
+            ClusterLife life,
             @Nullable PeerTls tls,
             ErasureRecorder erasures)
-            throws InterruptedException {
+            throws IOException, InterruptedException {
         LatticeConfig.Cluster cluster = config.cluster();
         this.config = config;
         this.manifests = manifests;
         this.tenants = tenants;
-        this.channels = new NodeChannels(Placement.clusterId(cluster.name()), tls);
+        this.life = life;
+        this.channels = new NodeChannels(Placement.clusterId(cluster.name()), life, tls);
         this.members = new MemberChoice(cluster.nodeId(), manifests.source(), channels);
-        this.client = new GroupClient(members, service);
+        this.client = new GroupClient(members, service, life);
+        this.lifeKeeper =
+                new LifeKeeper(
+                        cluster.nodeId(),
+                        config.paths().dataDir(),
+                        life,
+                        manifests.source(),
+                        client);
+        this.copyGuard = new CopyGuard(config, manifests.source(), channels, client);
         CatalogManifest copy = manifests.catalog();
         this.own =
                 copy == null
                         ? null
-                        : new OwnCatalog(copy, client, () -> served(StandaloneManifest.GROUP));
+                        : new OwnCatalog(
+                                cluster.nodeId(),
+                                copy,
+                                lifeKeeper,
+                                client,
+                                () -> served(StandaloneManifest.GROUP));
         this.catalog =
                 new ClusterCatalog(
                         own != null ? own : Objects.requireNonNull(manifests.controlPlane()),
@@ -98,10 +117,12 @@ final class ClusterAccess implements AutoCloseable {
                         erasures,
                         config.tenants().defaultTenant());
         GroupHandlers.addTo(service);
-        CatalogKeyspace.addTo(service, manifests.source());
+        if (own != null) {
+            own.addTo(service);
+        }
         service.handle(GroupsGrpc.getGreetMethod(), this::greet);
         if (own != null && !cluster.join().isEmpty()) {
-            own.awaitListed(cluster.nodeId(), cluster.raftAddress().toString());
+            own.awaitListed(cluster.raftAddress().toString());
             tenants.refresh();
         }
     }
@@ -122,7 +143,9 @@ final class ClusterAccess implements AutoCloseable {
                 manifests.source().current().groups().values().stream()
                         .filter(group -> group.hasNode(nodeId))
                         .count();
-        return NodeState.newBuilder()
+        return lifeKeeper
+                .describe(request, NodeState.newBuilder())
+                .setProcess(copyGuard.process())
                 .setNodeId(nodeId)
                 .setFeatureLevel(FeatureLevel.own())
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
@@ -135,16 +158,40 @@ final class ClusterAccess implements AutoCloseable {
     /// Lets other nodes reach this node's groups, as each of them becomes ready.
     void offer(RaftHost host, HostedGroups hosted) {
         groups = hosted;
-        host.serve(service.bindService());
+        host.serve(service.bindService(), life);
+    }
+
+    /// Waits until no other machine has this node's place. The first group's members agree on their
+    /// addresses themselves, and need no such check.
+    void awaitOwnPlace() throws IOException, InterruptedException {
+        if (manifests.agreed() == null) {
+            copyGuard.awaitOwnAddress(() -> own != null && own.tryRead());
+        }
+    }
+
+    /// Waits until this node may found or join a group of which it has no log.
+    void awaitEntry(String group) throws InterruptedException {
+        if (!group.equals(lifeKeeper.firstGroup())) {
+            copyGuard.awaitOwnMembers(group);
+        }
+    }
+
+    /// Records that this node has opened its member of a group.
+    void noteOpen(Placement placement, GroupMember member) {
+        lifeKeeper.noteLog(
+                placement.group(),
+                member.logId(),
+                RaftMapping.clusterId(config, placement, member));
     }
 
     /// Starts to follow the catalog and to balance. The node's first groups must be open.
     ///
     /// @throws IOException if this version cannot read the catalog
-    void start() throws IOException {
+    void start() throws IOException, InterruptedException {
         if (own != null) {
             own.start();
         }
+        lifeKeeper.start();
         if (config.admin().balances()) {
             balancing.start();
         }
@@ -155,11 +202,7 @@ final class ClusterAccess implements AutoCloseable {
             while (true) {
                 Thread.sleep(BALANCE_PAUSE);
                 Set<String> names = manifests.source().current().groups().keySet();
-                GroupHandle first =
-                        served(
-                                names.contains(StandaloneManifest.GROUP)
-                                        ? StandaloneManifest.GROUP
-                                        : Collections.min(names));
+                GroupHandle first = served(lifeKeeper.firstGroup());
                 try {
                     if (names.size() > 1 && first != null && first.view().isReadyLeader()) {
                         parts.balancer().step();
@@ -199,6 +242,7 @@ final class ClusterAccess implements AutoCloseable {
     @Override
     public void close() {
         balancing.interrupt();
+        lifeKeeper.close();
         if (own != null) {
             own.close();
         }

@@ -244,9 +244,22 @@ final class HostedGroups {
     private Optional<GroupMember> openMember(Placement placement)
             throws IOException, InterruptedException {
         GroupSettings settings = RaftMapping.group(node.config(), placement);
-        return placement.isLeaving()
-                ? host.openToLeave(settings)
-                : Optional.of(host.open(settings));
+        if (placement.isLeaving()) {
+            return host.openToLeave(settings);
+        }
+        GroupMember member = host.open(host.hasDataOf(settings) ? settings : awaitEntry(placement));
+        node.access().noteOpen(placement, member);
+        return Optional.of(member);
+    }
+
+    /// Waits until this node may enter a group, and returns the settings that the group has by then.
+    private GroupSettings awaitEntry(Placement placement) throws InterruptedException {
+        String name = placement.group();
+        node.access().awaitEntry(name);
+        return RaftMapping.group(
+                node.config(),
+                name,
+                node.manifests().current().groups().getOrDefault(name, placement.members()));
     }
 
     private synchronized void opened(Placement placement, Optional<HostedGroup> result) {

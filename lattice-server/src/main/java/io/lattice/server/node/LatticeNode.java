@@ -36,6 +36,7 @@ import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsReloader;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.inspect.InspectGrpc;
+import io.lattice.raft.ClusterLife;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.connections.OpenFiles;
@@ -92,6 +93,7 @@ public final class LatticeNode {
     private static final int LOOK_THREADS = 2;
 
     private final OpenFiles files = OpenFiles.ofProcess();
+    private final ClusterLife life = new ClusterLife();
     private final LatticeConfig config;
     private final Manifests manifests;
     private final ClusterAccess access;
@@ -146,6 +148,7 @@ public final class LatticeNode {
                         config,
                         manifests,
                         tenants,
+                        life,
                         dialing,
                         backup == null ? ErasureMarker.NONE : backup.erasures());
         Manifest manifest = manifests.source().current();
@@ -210,7 +213,7 @@ public final class LatticeNode {
         HealthEndpoints endpoints = new HealthEndpoints(status);
         // Opening the groups may take long, and liveness probes need a response in the meantime.
         this.telemetry = openTelemetry(endpoints, clientTls);
-        openGroups(placements);
+        openGroups();
         Consumer<Manifest> follow =
                 changed -> {
                     tenants.refresh();
@@ -226,7 +229,7 @@ public final class LatticeNode {
         access.start();
         follow.accept(manifests.source().current());
         this.relay = new RelayService(tenants, groups::methods);
-        raft.serve(relay.bindService());
+        raft.serve(relay.bindService(), life);
         sockets.bind(config.grpc());
         EpochCheck epochs =
                 new EpochCheck(new RoutingTable(tenants::manifest), routing.dirtyEpochs());
@@ -269,10 +272,11 @@ public final class LatticeNode {
         }
     }
 
-    private void openGroups(List<Placement> placements) throws IOException, InterruptedException {
+    private void openGroups() throws IOException, InterruptedException {
         boolean open = false;
         try {
-            groups.open(placements);
+            access.awaitOwnPlace();
+            groups.open(Placement.toOpen(config, manifests.source().current()));
             open = true;
         } finally {
             if (!open) {

@@ -2,44 +2,43 @@ package io.lattice.server.catalog;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
-import io.lattice.proto.peer.CatalogCopy;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps a node's copy of the catalog in the file `CATALOG` of its data directory, so that the node
-/// can start while the first group is away. The file holds a [CatalogCopy] and then its SHA-256.
-record CatalogFile(Path directory) {
-    private static final String NAME = "CATALOG";
+/// Keeps what a node has learned from the first group in its data directory, so that the node can
+/// start while that group is away. The file holds one message and then its SHA-256.
+record CheckedFile<M extends Message>(Path file, Parser<M> parser) {
     private static final int HASH_BYTES = 32;
 
-    /// Returns the copy, or null if there is none.
+    /// Returns the message, or null if there is none.
     ///
     /// @throws IOException if the file cannot be read or is damaged
-    @Nullable CatalogCopy read() throws IOException {
-        Path file = directory.resolve(NAME);
+    @Nullable M read() throws IOException {
         if (!Files.exists(file)) {
             return null;
         }
         ByteString bytes = ByteString.copyFrom(Files.readAllBytes(file));
         ByteString content = bytes.substring(0, Math.max(0, bytes.size() - HASH_BYTES));
-        if (!sealed(content).equals(bytes)) {
+        if (!withHash(content).equals(bytes)) {
             throw new IOException(
                     file + " is damaged: delete it, and the node fetches it from group g1 again");
         }
-        return CatalogCopy.parseFrom(content);
+        return parser.parseFrom(content);
     }
 
-    void write(CatalogCopy copy) throws IOException {
+    void write(M message) throws IOException {
         FileTrees.replace(
-                directory.resolve(NAME),
-                sealed(copy.toByteString()).toByteArray(),
-                directory.resolve(NAME + ".tmp"));
+                file,
+                withHash(message.toByteString()).toByteArray(),
+                file.resolveSibling(file.getFileName() + ".tmp"));
     }
 
-    private static ByteString sealed(ByteString content) {
+    private static ByteString withHash(ByteString content) {
         return content.concat(
                 ByteString.copyFrom(Hashing.sha256().hashBytes(content.toByteArray()).asBytes()));
     }

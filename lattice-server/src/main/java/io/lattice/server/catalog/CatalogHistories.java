@@ -1,0 +1,61 @@
+package io.lattice.server.catalog;
+
+import io.lattice.proto.peer.CatalogCopy;
+import io.lattice.proto.peer.CatalogHistory;
+import io.lattice.raft.ClusterLife;
+import io.lattice.statemachine.keyspace.Revision;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Compares catalogs by their histories, which count the changes of each life. Revisions do not
+/// suffice, because a restored or forced first group uses them again.
+///
+/// For example, a node's copy has `{a: 7}`. A first group with `{a: 7, b: 1}` was restored with all
+/// of those changes. One with `{a: 6, b: 2}` has lost one, although its revision is higher.
+final class CatalogHistories {
+    private CatalogHistories() {}
+
+    /// Returns the history of a catalog that only version 0.3.0 has changed.
+    static CatalogHistory unnamed(long changes) {
+        return changes == 0
+                ? CatalogHistory.getDefaultInstance()
+                : CatalogHistory.newBuilder().putChanges("", changes).build();
+    }
+
+    static CatalogHistory of(CatalogCopy copy) {
+        return copy.hasHistory() ? copy.getHistory() : unnamed(copy.getRevision() - Revision.EMPTY);
+    }
+
+    /// Returns the number of all changes in a copy.
+    static long count(CatalogCopy copy) {
+        return of(copy).getChangesMap().values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /// Returns a history with one more change by a life.
+    static CatalogHistory changedBy(String life, CatalogHistory history) {
+        return history.toBuilder()
+                .putChanges(life, history.getChangesOrDefault(life, 0) + 1)
+                .build();
+    }
+
+    /// Returns the history that contains two others.
+    static CatalogHistory union(CatalogHistory one, CatalogHistory other) {
+        Map<String, Long> changes = new TreeMap<>(one.getChangesMap());
+        other.getChangesMap().forEach((life, count) -> changes.merge(life, count, Math::max));
+        return CatalogHistory.newBuilder().putAllChanges(changes).build();
+    }
+
+    /// Returns whether a catalog may replace a copy without losing any of its changes.
+    static boolean continues(CatalogCopy next, CatalogCopy held) {
+        if (held.getDocumentsCount() == 0
+                || next.getDocumentsList().equals(held.getDocumentsList())) {
+            return true;
+        }
+        // A change by version 0.3.0 drops the history, so the revision decides within one life.
+        if (ClusterLife.isSame(next.getLife(), held.getLife())
+                && next.getRevision() > held.getRevision()) {
+            return true;
+        }
+        return count(next) > count(held) && union(of(next), of(held)).equals(of(next));
+    }
+}

@@ -1,0 +1,63 @@
+package io.lattice.server.catalog;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.lattice.cp.document.CatalogDocuments;
+import io.lattice.proto.peer.CatalogCopy;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Tracks the copies of the catalog that nodes keep because the first group's catalog lacks some of
+/// their changes. Either side may be the right one, so nothing on which they disagree is served
+/// until an operator has decided. Not thread-safe.
+final class RivalCopies {
+    /// A copy is forgotten if its node has not repeated it for this long.
+    private static final Duration LIFETIME = Duration.ofSeconds(15);
+
+    /// The copies of further nodes are ignored until these are settled.
+    private static final int RIVALS_MAX = 32;
+
+    private final Map<String, Rival> byNode = new TreeMap<>();
+
+    /// A copy, and the node that keeps it.
+    record Rival(String nodeId, CatalogCopy copy, CatalogDocuments documents, long heardNanos) {}
+
+    /// Returns the error of a call that needs an undisputed catalog.
+    static StatusRuntimeException refusal(String nodeId) {
+        return Status.FAILED_PRECONDITION
+                .withDescription(
+                        "lattice: found that the catalog in group g1 lacks changes of the copy on node %1$s; allowed after `lattice catalog rebuild --from-node %1$s`"
+                                .formatted(nodeId))
+                .asRuntimeException();
+    }
+
+    /// Returns the rivals. The one with the most changes comes first.
+    List<Rival> all() {
+        return byNode.values().stream()
+                .sorted(Comparator.comparingLong(rival -> -CatalogHistories.count(rival.copy)))
+                .toList();
+    }
+
+    /// Records a copy, and returns whether it is new.
+    boolean note(Rival rival) {
+        if (byNode.size() >= RIVALS_MAX && !byNode.containsKey(rival.nodeId)) {
+            return false;
+        }
+        Rival before = byNode.put(rival.nodeId, rival);
+        return before == null || !before.copy.equals(rival.copy);
+    }
+
+    /// Forgets the copies that a catalog continues, and returns whether there were any.
+    boolean settle(CatalogCopy catalog) {
+        return byNode.values().removeIf(rival -> CatalogHistories.continues(catalog, rival.copy));
+    }
+
+    /// Forgets the copies of nodes that have stopped, and returns whether there were any.
+    boolean expire() {
+        return byNode.values()
+                .removeIf(rival -> System.nanoTime() - rival.heardNanos > LIFETIME.toNanos());
+    }
+}

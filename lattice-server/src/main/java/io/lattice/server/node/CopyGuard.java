@@ -1,0 +1,130 @@
+package io.lattice.server.node;
+
+import io.grpc.StatusRuntimeException;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.groups.GroupClient;
+import io.lattice.proto.peer.GreetRequest;
+import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.NodeState;
+import io.lattice.raft.NodeChannels;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.backup.RestoredState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps a node that was restored for a drill from taking a place in the original cluster. Such a
+/// node may have the original's configuration, and its catalog has the original's addresses.
+///
+/// The methods block until the conflict has ended, and log it every ten seconds. Thread-safe.
+final class CopyGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(CopyGuard.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration REMINDER = Duration.ofSeconds(10);
+    private static final String DRILL =
+            "For a drill, restore with --single-group, and leave cluster.join and the control plane out";
+
+    private final long process = ThreadLocalRandom.current().nextLong();
+    private final LatticeConfig config;
+    private final ManifestSource manifests;
+    private final NodeChannels channels;
+    private final GroupClient groups;
+
+    CopyGuard(
+            LatticeConfig config,
+            ManifestSource manifests,
+            NodeChannels channels,
+            GroupClient groups) {
+        this.config = config;
+        this.manifests = manifests;
+        this.channels = channels;
+        this.groups = groups;
+    }
+
+    /// Returns the number by which this process recognizes its own response to a greeting.
+    long process() {
+        return process;
+    }
+
+    /// Waits while the address at which the manifest lists this node is another machine's.
+    ///
+    /// @param refresh reads the manifest again
+    void awaitOwnAddress(Blocking.Work<?> refresh) throws IOException, InterruptedException {
+        boolean restored = RestoredState.isAnyWaiting(config.paths().dataDir());
+        await(() -> {
+            Optional<String> conflict = addressConflict(restored);
+            if (conflict.isPresent()) {
+                var _ = refresh.run();
+            }
+            return conflict;
+        });
+    }
+
+    private Optional<String> addressConflict(boolean restored) {
+        String nodeId = config.cluster().nodeId();
+        Manifest.Replica listed = manifests.current().nodes().get(nodeId);
+        if (listed == null) {
+            return Optional.empty();
+        }
+        String address = listed.raftAddress();
+        try {
+            NodeState found =
+                    GroupsGrpc.newBlockingStub(channels.to(address))
+                            .withDeadline(Blocking.deadline(TIMEOUT))
+                            .greet(GreetRequest.getDefaultInstance());
+            return found.getProcess() == process
+                    ? Optional.empty()
+                    : Optional.of(
+                            "this node waits: found another process at %s, where the cluster lists node %s; allowed only this one"
+                                    .formatted(address, nodeId));
+        } catch (StatusRuntimeException e) {
+            LOG.debug("nothing responds at this node's address", e);
+        }
+        // Behind NAT, a node may not reach its own address.
+        String configured = config.cluster().raftAddress().toString();
+        return restored && !configured.equals(address)
+                ? Optional.of(
+                        "this restored node waits: found cluster.raft_address %s; allowed %s, where the cluster lists node %s"
+                                .formatted(configured, address, nodeId))
+                : Optional.empty();
+    }
+
+    /// Waits while a member of a group belongs to another life. This node must neither found nor join
+    /// the group together with it.
+    void awaitOwnMembers(String group) throws InterruptedException {
+        await(() -> {
+            Manifest.Group members = manifests.current().groups().get(group);
+            return groups
+                    .greetAnyLife(
+                            members == null ? List.of() : members.members(),
+                            GreetRequest.getDefaultInstance(),
+                            TIMEOUT)
+                    .values()
+                    .stream()
+                    .filter(groups::isStranger)
+                    .findFirst()
+                    .map(node ->
+                            "group %s waits: found its member %s in another life of the cluster; allowed nodes that were restored with this one"
+                                    .formatted(group, node.getNodeId()));
+        });
+    }
+
+    private static void await(Blocking.Work<Optional<String>> conflict)
+            throws InterruptedException {
+        long remindedNanos = System.nanoTime() - REMINDER.toNanos();
+        for (Optional<String> found = conflict.run(); found.isPresent(); found = conflict.run()) {
+            if (System.nanoTime() - remindedNanos >= REMINDER.toNanos()) {
+                remindedNanos = System.nanoTime();
+                LOG.warn("{}. {}", found.get(), DRILL);
+            }
+            Thread.sleep(PAUSE);
+        }
+    }
+}
