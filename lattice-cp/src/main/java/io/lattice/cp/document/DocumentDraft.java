@@ -1,11 +1,13 @@
 package io.lattice.cp.document;
 
 import com.google.protobuf.Message;
+import io.lattice.cp.manifest.Manifest;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -75,6 +77,14 @@ public final class DocumentDraft {
     /// Validates the documents, individually and against each other.
     public ManifestDocuments.Outcome check() {
         return ManifestDocuments.check(this, List.of());
+    }
+
+    /// Builds a node's manifest from documents that were derived from valid ones.
+    ///
+    /// @param implied the members of the groups that have no document
+    public Manifest manifest(TenantDefaults defaults, Map<String, Manifest.Group> implied) {
+        ManifestDocuments documents = new ManifestDocuments(ordered());
+        return ManifestBuilder.build(documents, defaults, implied, documents.digest());
     }
 
     /// Returns the writes that turn an earlier draft into this one, without a description.

@@ -54,7 +54,7 @@ public final class ManifestDocuments {
     private final Set<String> impliedGroups;
     private final Supplier<String> digest = Suppliers.memoize(() -> digest(canonical()));
 
-    private ManifestDocuments(DocumentDraft valid) {
+    ManifestDocuments(DocumentDraft valid) {
         this.tenants = Collections.unmodifiableSortedMap(valid.tenants());
         this.groups = Collections.unmodifiableSortedMap(valid.groups());
         this.nodes = Collections.unmodifiableSortedMap(valid.nodes());

@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -38,6 +37,7 @@ public final class CatalogManifest implements ManifestSource {
 
     private final CheckedFile<CatalogCopy> file;
     private final TenantDefaults defaults;
+    private final String defaultTenant;
     private final Map<String, Manifest.Tenant> configured;
 
     /// Whether this node belongs to the first group, and so knows its members best.
@@ -68,10 +68,15 @@ public final class CatalogManifest implements ManifestSource {
     /// @param founder whether this node is a member of the first group
     /// @throws IOException if the copy is damaged
     public CatalogManifest(
-            Path dataDirectory, Manifest configured, TenantDefaults defaults, boolean founder)
+            Path dataDirectory,
+            Manifest configured,
+            TenantDefaults defaults,
+            String defaultTenant,
+            boolean founder)
             throws IOException {
         this.file = new CheckedFile<>(dataDirectory.resolve("CATALOG"), CatalogCopy.parser());
         this.defaults = defaults;
+        this.defaultTenant = defaultTenant;
         this.configured = configured.tenants();
         this.founder = founder;
         CatalogCopy copy = file.read();
@@ -97,14 +102,20 @@ public final class CatalogManifest implements ManifestSource {
 
     private Held hold(CatalogCopy copy, CatalogDocuments documents, Manifest.Group known) {
         Manifest.Group first = founder || copy.getFirstGroupCount() == 0 ? known : firstGroup(copy);
-        Map<String, Manifest.Group> implied = Map.of(FIRST, first);
-        return new Held(
-                copy,
-                documents,
-                first,
-                documents.isEmpty()
-                        ? new Manifest(configured, implied)
-                        : documents.manifest(defaults, implied));
+        return new Held(copy, documents, first, manifest(copy, documents, Map.of(FIRST, first)));
+    }
+
+    private Manifest manifest(
+            CatalogCopy copy, CatalogDocuments documents, Map<String, Manifest.Group> implied) {
+        if (rivals.isEmpty() && copy.getDocumentsCount() == 0) {
+            return new Manifest(configured, implied);
+        }
+        if (rivals.isEmpty() && !documents.isEmpty()) {
+            return documents.manifest(defaults, implied);
+        }
+        DocumentDraft draft = draft(documents);
+        rivals.restrict(draft, defaultTenant);
+        return draft.manifest(defaults, implied);
     }
 
     static Manifest.Group firstGroup(CatalogCopy copy) {
@@ -119,7 +130,7 @@ public final class CatalogManifest implements ManifestSource {
 
     /// Warns if the configuration says something about a tenant that the catalog does not.
     private void warnIfIgnored() {
-        if (!hasCatalog()) {
+        if (held.documents.isEmpty()) {
             return;
         }
         List<String> ignored = new ArrayList<>();
@@ -144,20 +155,23 @@ public final class CatalogManifest implements ManifestSource {
         return held.manifest;
     }
 
-    /// Returns whether the catalog was ever changed, and so defines the tenants.
+    /// Returns whether the catalog was ever changed.
     public boolean hasCatalog() {
-        return !held.documents.isEmpty();
+        return held.copy.getDocumentsCount() > 0;
     }
 
     Held held() {
         return held;
     }
 
-    /// Returns the documents that the first change of the catalog begins with.
-    DocumentDraft founding() {
-        DocumentDraft draft = new DocumentDraft(Set.of(FIRST));
-        configured.forEach(
-                (name, tenant) -> draft.tenants().put(name, TenantDocuments.of(tenant, defaults)));
+    /// Returns the documents that a change begins with. They have the configured tenants if the catalog
+    /// has none.
+    DocumentDraft draft(CatalogDocuments documents) {
+        DocumentDraft draft = documents.draft();
+        if (documents.isEmpty()) {
+            configured.forEach((name, tenant) ->
+                    draft.tenants().put(name, TenantDocuments.of(tenant, defaults)));
+        }
         return draft;
     }
 

@@ -291,7 +291,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
 
         @Override
         public DocumentDraft draft() {
-            return held.documents().isEmpty() ? manifest.founding() : held.documents().draft();
+            return manifest.draft(held.documents());
         }
 
         @Override

@@ -3,12 +3,15 @@ package io.lattice.server.catalog;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.CatalogDocuments;
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.CatalogCopy;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Tracks the copies of the catalog that nodes keep because the first group's catalog lacks some of
 /// their changes. Either side may be the right one, so nothing on which they disagree is served
@@ -39,6 +42,33 @@ final class RivalCopies {
         return byNode.values().stream()
                 .sorted(Comparator.comparingLong(rival -> -CatalogHistories.count(rival.copy)))
                 .toList();
+    }
+
+    boolean isEmpty() {
+        return byNode.isEmpty();
+    }
+
+    /// Takes out of a draft what any rival disagrees with. The default tenant is never suspended,
+    /// because administrators reach the cluster through it.
+    void restrict(DocumentDraft draft, String defaultTenant) {
+        for (Rival rival : all().reversed()) {
+            DocumentDraft other = rival.documents.draft();
+            draft.tenants()
+                    .replaceAll((name, own) ->
+                            name.equals(defaultTenant)
+                                            || servesAlike(own, other.tenants().get(name))
+                                    ? own
+                                    : own.toBuilder().setActive(false).build());
+            LaterAccess.restrict(draft, other);
+        }
+    }
+
+    private static boolean servesAlike(TenantDocument own, @Nullable TenantDocument other) {
+        return other != null
+                && own.getId().equals(other.getId())
+                && own.getGroup().equals(other.getGroup())
+                && own.getSince() == other.getSince()
+                && LaterAccess.isActive(other);
     }
 
     /// Records a copy, and returns whether it is new.

@@ -101,6 +101,7 @@ final class Manifests implements AutoCloseable {
                 config.paths().dataDir(),
                 first,
                 TenantMapping.defaults(config),
+                config.tenants().defaultTenant(),
                 config.cluster().join().isEmpty());
     }
 

@@ -1,6 +1,5 @@
 package io.lattice.server.backup.commands;
 
-import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
@@ -21,13 +20,9 @@ import java.nio.file.Path;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedMap;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +112,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--single-group",
             description =
-                    "With --data-dir: put all tenants into one group, and leave the catalog out.")
+                    "With --data-dir: put all tenants into one group, for a drill or a cluster of another shape.")
     private boolean singleGroup;
 
     @Option(
@@ -198,97 +193,17 @@ final class BackupRestoreCommand implements Callable<Integer> {
             throws IOException {
         DataDirectory.requireUsable(directory);
         try (Archive archive = source.open(environment)) {
-            Map<String, List<Restore>> byGroup = new TreeMap<>();
-            List<String> report = new ArrayList<>();
-            for (Restore restore : planAll(archive, target, progress, report)) {
-                byGroup.computeIfAbsent(
-                                singleGroup ? StandaloneManifest.GROUP : restore.group(),
-                                _ -> new ArrayList<>())
-                        .add(restore);
-            }
-            if (byGroup.isEmpty()) {
-                throw new IOException(
-                        "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
-            }
-            if (!groups.isEmpty() && Collections.disjoint(groups, byGroup.keySet())) {
-                throw new IOException(
-                        "--group: found %s; allowed groups that the backup has: %s"
-                                .formatted(groups, byGroup.keySet()));
-            }
-            byGroup.keySet().removeIf(group -> !groups.isEmpty() && !groups.contains(group));
-            DataDirectory.restore(directory, byGroup, bump, progress);
-            byGroup.forEach((group, restores) ->
-                    restores.forEach(restore ->
-                            report.add(
-                                    describe(restore)
-                                            + " to group "
-                                            + group
-                                            + " in "
-                                            + directory)));
-            return report;
+            DirectoryRestore.Choice choice =
+                    new DirectoryRestore.Choice(
+                            revision != null || timelineId != null
+                                    ? archive.onlyTenant(tenant)
+                                    : tenant,
+                            timelineId,
+                            skipped,
+                            groups,
+                            singleGroup);
+            return new DirectoryRestore(archive, choice, target, progress).into(directory, bump);
         }
-    }
-
-    /// Plans the tenants of a data directory. An error names all tenants that lack the point.
-    ///
-    /// @param report receives a line for each erased tenant that is left out
-    private List<Restore> planAll(
-            Archive archive, RestoreTarget target, Progress progress, List<String> report)
-            throws IOException {
-        List<Restore> restores = new ArrayList<>();
-        SequencedMap<String, IOException> failures = new LinkedHashMap<>();
-        for (String name : tenants(archive)) {
-            List<Timeline> timelines = archive.timelines(name, timelineId);
-            List<ErasureMark> erasures = ErasureMark.list(archive.store(), name);
-            ErasureMark erasure =
-                    namesOneTenant()
-                            ? null
-                            : archive.erasureBefore(name, timelines, erasures, target);
-            if (erasure != null) {
-                report.add(erasure.describe() + ", and is left out");
-                continue;
-            }
-            try {
-                restores.add(plan(archive, name, timelines, target, progress));
-                warnOf(erasures, progress);
-            } catch (IOException e) {
-                failures.put(name, e);
-            }
-        }
-        if (failures.isEmpty()) {
-            return restores;
-        }
-        IOException first = failures.firstEntry().getValue();
-        throw restores.isEmpty()
-                ? first
-                : new IOException(
-                        "%s. To restore only the other tenants, add --skip-tenant %s"
-                                .formatted(first.getMessage(), String.join(",", failures.keySet())),
-                        first);
-    }
-
-    /// Returns whether the options ask for one tenant's data, even if that tenant was erased.
-    private boolean namesOneTenant() {
-        return tenant != null || revision != null || timelineId != null;
-    }
-
-    private List<String> tenants(Archive archive) throws IOException {
-        if (revision != null || timelineId != null) {
-            return List.of(archive.onlyTenant(tenant));
-        }
-        List<String> all = archive.tenants(tenant);
-        // The catalog would place the tenants in their former groups.
-        List<String> wanted =
-                all.stream()
-                        .filter(name -> !skipped.contains(name))
-                        .filter(name -> !(singleGroup && name.equals(StandaloneManifest.CATALOG)))
-                        .toList();
-        if (!all.containsAll(skipped) || wanted.isEmpty()) {
-            throw new IOException(
-                    "--skip-tenant: found %s; allowed some of %s, but not all"
-                            .formatted(skipped, all));
-        }
-        return wanted;
     }
 
     private List<String> toFile(Path file, RestoreTarget target, Progress progress)
@@ -306,11 +221,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
                 copy.save(file, progress);
             }
-            return List.of(describe(restore) + " to " + file);
+            return List.of(describe(restore, bump) + " to " + file);
         }
     }
 
-    private Restore plan(
+    static Restore plan(
             Archive archive,
             String name,
             List<Timeline> timelines,
@@ -327,7 +242,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
 
     /// The backup knows a tenant only by its name, which an erasure may have passed to another owner.
-    private static void warnOf(List<ErasureMark> erasures, Progress progress) {
+    static void warnOf(List<ErasureMark> erasures, Progress progress) {
         for (ErasureMark erasure : erasures) {
             progress.warn(
                     erasure.describe()
@@ -335,7 +250,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
     }
 
-    private String describe(Restore restore) {
+    static String describe(Restore restore, long bump) {
         return "restored tenant %s at revision %d (saved %s%s)"
                 .formatted(
                         restore.timeline().tenant(),

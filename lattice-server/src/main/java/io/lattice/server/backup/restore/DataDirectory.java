@@ -1,6 +1,7 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
@@ -16,6 +17,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Restores tenants into the data directory of a node of a new cluster. Each Raft group gets its
 /// own store. All are built aside, and are moved into place only when the last is complete.
@@ -51,9 +53,14 @@ public final class DataDirectory {
     /// Restores the tenants. After a failure, the directory is as it was.
     ///
     /// @param groups the tenants of each Raft group
+    /// @param catalog the edits of the catalog, or null if no group has it
     /// @param bump the amount by which to raise each tenant's revision
     public static void restore(
-            Path directory, Map<String, List<Restore>> groups, long bump, Progress progress)
+            Path directory,
+            Map<String, List<Restore>> groups,
+            @Nullable RestoredCatalog catalog,
+            long bump,
+            Progress progress)
             throws IOException {
         requireUsable(directory);
         boolean existed = Files.exists(directory);
@@ -71,7 +78,8 @@ public final class DataDirectory {
                         RestoredState.makeAt(
                                 staging.resolve(folderOf(group.getKey())),
                                 Function.identity(),
-                                database -> build(database, group.getValue(), bump, progress));
+                                database ->
+                                        build(database, group.getValue(), catalog, bump, progress));
             }
         } catch (IOException | RuntimeException e) {
             FileTrees.delete(existed ? staging : directory);
@@ -96,7 +104,12 @@ public final class DataDirectory {
     }
 
     /// Builds the store of one group, and returns its origin.
-    private static String build(Path directory, List<Restore> tenants, long bump, Progress progress)
+    private static String build(
+            Path directory,
+            List<Restore> tenants,
+            @Nullable RestoredCatalog catalog,
+            long bump,
+            Progress progress)
             throws IOException {
         MessageDigest origin = SnapshotFile.sha256();
         try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults())) {
@@ -109,6 +122,12 @@ public final class DataDirectory {
                                 bump,
                                 progress);
                 origin.update((result.origin() + "\n").getBytes(StandardCharsets.UTF_8));
+                if (catalog != null
+                        && tenant.timeline().tenant().equals(StandaloneManifest.CATALOG)) {
+                    origin.update(
+                            catalog.write(database, result.state())
+                                    .getBytes(StandardCharsets.UTF_8));
+                }
             }
         }
         return HexFormat.of().formatHex(origin.digest());

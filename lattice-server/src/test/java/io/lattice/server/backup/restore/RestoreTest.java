@@ -278,7 +278,7 @@ class RestoreTest {
         Files.createDirectories(directory.resolve("restoring.tmp/restored.tmp/db"));
 
         DataDirectory.restore(
-                directory, Map.of("g1", List.of(backup.plan(LATEST))), 0, Progress.NONE);
+                directory, Map.of("g1", List.of(backup.plan(LATEST))), null, 0, Progress.NONE);
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
         assertThatThrownBy(() -> DataDirectory.requireUsable(directory))
                 .hasMessageContaining("found restored");
@@ -289,6 +289,7 @@ class RestoreTest {
                         DataDirectory.restore(
                                 other,
                                 Map.of("g1", List.of(backup.plan(LATEST))),
+                                null,
                                 0,
                                 Progress.NONE))
                 .hasMessageContaining("is damaged");

@@ -1,0 +1,55 @@
+package io.lattice.server.catalog;
+
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.Revocations;
+import io.lattice.proto.manifest.Identities;
+import io.lattice.proto.manifest.TenantDocument;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps a catalog that has gone back in time from admitting clients that a later one refuses.
+final class LaterAccess {
+    private LaterAccess() {}
+
+    /// Takes each identity off a tenant that does not have it in the later documents, and revokes it.
+    /// The later administrators and revocations hold too.
+    static void restrict(DocumentDraft draft, DocumentDraft later) {
+        DocumentDraft before = new DocumentDraft(draft.impliedGroups());
+        before.tenants().putAll(draft.tenants());
+        before.setAccess(draft.access());
+        draft.tenants().replaceAll((name, own) -> restricted(own, later.tenants().get(name)));
+        if (later.access().getAdministratorsCount() > 0) {
+            draft.setAccess(later.access());
+        }
+        Revocations.record(before, draft);
+        Revocations.record(later, draft);
+    }
+
+    private static TenantDocument restricted(TenantDocument own, @Nullable TenantDocument later) {
+        Identities allowed =
+                later != null && later.getId().equals(own.getId())
+                        ? later.getIdentities()
+                        : Identities.getDefaultInstance();
+        Identities.Builder kept = Identities.newBuilder();
+        // Without an id, the later tenant may be another owner of the name.
+        allowed.getCertificatesList().stream()
+                .filter(identity ->
+                        !own.getId().isEmpty()
+                                || own.getIdentities().getCertificatesList().contains(identity))
+                .forEach(kept::addCertificates);
+        // A server name admits any certificate to a tenant that lists none.
+        if (kept.getCertificatesCount() > 0
+                || (allowed.getCertificatesCount() == 0
+                        && own.getIdentities().getCertificatesCount() == 0)) {
+            own.getIdentities().getServerNamesList().stream()
+                    .filter(allowed.getServerNamesList()::contains)
+                    .forEach(kept::addServerNames);
+        }
+        return kept.build().equals(own.getIdentities())
+                ? own
+                : own.toBuilder().setIdentities(kept).build();
+    }
+
+    static boolean isActive(TenantDocument tenant) {
+        return !tenant.hasActive() || tenant.getActive();
+    }
+}
