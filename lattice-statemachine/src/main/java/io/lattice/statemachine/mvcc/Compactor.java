@@ -3,9 +3,7 @@ package io.lattice.statemachine.mvcc;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.metrics.Activity;
-import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.storage.CompactionPace;
-import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
@@ -47,13 +45,6 @@ import org.jspecify.annotations.Nullable;
 /// compaction includes an earlier one. While a large deletion is still being written in steps (see
 /// [Sweeps]), the target stays below the revision of that deletion.
 public final class Compactor implements AutoCloseable {
-    /// The batch size. Log entries wait for a few milliseconds while a batch is written.
-    private static final int EVENTS_PER_BATCH = 1_024;
-
-    /// The number of bytes to read of each event: enough for a key of usual length, without the
-    /// value.
-    private static final int HEAD_BYTES = 256;
-
     /// A caller that waits until a compaction is finished and durable.
     private record Waiter(int keyspace, long revision, CompletableFuture<Void> done) {}
 
@@ -226,75 +217,19 @@ public final class Compactor implements AutoCloseable {
 
     /// Compacts a keyspace up to `target`. Returns false if the work was abandoned.
     private boolean compact(int keyspace, long target) {
-        Revision next = new Revision(Math.max(0, mark(keyspace)), 0);
-        byte[] end = KeyCodec.event(keyspace, target + 1, 0);
+        CompactionScan scan = new CompactionScan(store, buffer, keyspace, mark(keyspace), target);
         CompactionPace pace = new CompactionPace(writes);
         long pauseNanos = 0;
-        long timesDropped = next.main();
         boolean more = true;
         while (more) {
             if (!pause(pauseNanos)) {
                 return false;
             }
             pace.began();
-            buffer.clear();
-            int taken = 0;
-
-            byte[] from = KeyCodec.event(keyspace, next.main(), next.sub());
-            try (Cursor events = store.passingCursor(Family.EVENTS, from, end)) {
-                while (events.valid() && taken < EVENTS_PER_BATCH) {
-                    byte[] at = events.key();
-                    Revision revision =
-                            new Revision(KeyCodec.mainOfEvent(at), KeyCodec.subOfEvent(at));
-                    byte[] head = events.valueStart(HEAD_BYTES);
-                    drop(
-                            keyspace,
-                            revision,
-                            EventCodec.hasKey(head) ? head : events.value(),
-                            target);
-                    next = new Revision(revision.main(), revision.sub() + 1);
-                    taken++;
-                    events.next();
-                }
-                more = events.valid();
-            }
-            // Store the target as progress only when all is done, because one revision may have
-            // more events than fit in a batch.
-            long reached = more ? Math.min(next.main(), target - 1) : target;
-            KeyspaceRecords.putCounter(buffer, KeyCodec.compacted(keyspace), reached);
-            try (TimeMarks times = new TimeMarks(store, keyspace)) {
-                times.drop(buffer, timesDropped, reached);
-            }
-            timesDropped = reached;
-            try (Activity.Run run = Activity.COMPACTION_BATCH.begin()) {
-                store.write(buffer);
-                run.succeed();
-            }
+            more = scan.writeBatch();
             pauseNanos = pace.ended();
         }
         return true;
-    }
-
-    private void drop(int keyspace, Revision at, byte[] event, long target) {
-        boolean deletion = EventCodec.isDeletion(event);
-        if (!deletion && !EventCodec.hasPrevious(event)) {
-            return;
-        }
-        byte[] key = EventCodec.key(keyspace, event);
-        if (EventCodec.hasPrevious(event)) {
-            long main = EventCodec.previousMain(event);
-            int sub = EventCodec.previousSub(event);
-            if (EventCodec.isPreviousIndexed(event)) {
-                buffer.delete(Family.VERSIONS, KeyCodec.version(key, main, sub));
-            }
-            buffer.delete(Family.EVENTS, KeyCodec.event(keyspace, main, sub));
-            Count.RECORDS_COMPACTED.increment();
-        }
-        if (deletion && at.main() < target) {
-            buffer.delete(Family.VERSIONS, KeyCodec.version(key, at.main(), at.sub()));
-            buffer.delete(Family.EVENTS, KeyCodec.event(keyspace, at.main(), at.sub()));
-            Count.RECORDS_COMPACTED.increment();
-        }
     }
 
     private void finish(int keyspace, long target) {

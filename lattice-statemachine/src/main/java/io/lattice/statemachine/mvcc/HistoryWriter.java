@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class HistoryWriter {
     private static final int BATCH_BYTES = 4 << 20;
     private static final int BATCH_KEYS = 20_000;
+    private static final long GROWTH_BYTES_MIN = 32 << 20;
     private static final byte[] NOTHING = new byte[0];
 
     private final RocksStore store;
@@ -33,10 +34,20 @@ public final class HistoryWriter {
     /// What the store held before this keyspace.
     private final StoreMetadata others;
 
+    private final long othersBytes;
+
     /// The keys that the current batch changes. The store still holds their state before the batch.
     private final Map<ByteString, Touched> touched = new HashMap<>();
 
     private boolean outOfLine;
+
+    /// The revision up to which [#compact] has removed history.
+    private long compacted = Revision.NEVER_COMPACTED;
+
+    /// The size of the history after the last compaction, and the bytes that were written since.
+    private long keptBytes;
+
+    private long addedBytes;
 
     private static final class Touched {
         private final byte[] key;
@@ -60,6 +71,7 @@ public final class HistoryWriter {
         this.keyspace = keyspace;
         this.buffer = store.newBuffer();
         this.others = StoreMetadata.load(store);
+        this.othersBytes = store.sizeBytes();
     }
 
     /// Adds a put to the history.
@@ -126,6 +138,7 @@ public final class HistoryWriter {
                 }
             }
         }
+        addedBytes += buffer.length();
         store.write(buffer);
         buffer.clear();
         touched.clear();
@@ -157,6 +170,37 @@ public final class HistoryWriter {
         return store;
     }
 
+    /// Calls [#compact] if the keyspace may have doubled since the last time. The total work is then
+    /// proportional to what is written.
+    public void compactIfGrown(long revision, long droppedUpTo) {
+        if (addedBytes > Math.max(GROWTH_BYTES_MIN, keptBytes)) {
+            compact(revision, droppedUpTo);
+        }
+    }
+
+    /// Removes the history that a compaction frees, and reclaims its disk space. No change up to that
+    /// revision may follow.
+    ///
+    /// @param droppedUpTo the revision up to which such history was never added
+    public void compact(long revision, long droppedUpTo) {
+        long finished = Math.max(compacted, droppedUpTo);
+        if (revision <= finished) {
+            return;
+        }
+        endBatch();
+        CompactionScan scan = new CompactionScan(store, buffer, keyspace, finished, revision);
+        boolean more = true;
+        while (more) {
+            more = scan.writeBatch();
+        }
+        buffer.clear();
+        store.flush();
+        store.reclaim(KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace));
+        compacted = revision;
+        keptBytes = store.sizeBytes() - othersBytes;
+        addedBytes = 0;
+    }
+
     /// Writes the last batch and the state of the keyspace, then flushes the store. The store's
     /// applied position is then log index 0 in term 0, which precedes the term of any leader.
     ///
@@ -172,7 +216,7 @@ public final class HistoryWriter {
             StoreMetadata.writeLevel(buffer, FeatureLevel.BACKUPS);
         }
         KeyspaceRecords.write(buffer, Keyspace.empty(keyspace), counters);
-        if (droppedUpTo != Revision.NEVER_COMPACTED) {
+        if (droppedUpTo > compacted) {
             KeyspaceRecords.putCounter(buffer, KeyCodec.compacted(keyspace), droppedUpTo);
         }
         buffer.put(Family.META, KeyCodec.appliedPosition(), new byte[2 * Long.BYTES]);
