@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FolderContractTest extends ObjectStoreContract {
     @TempDir Path directory;
@@ -64,6 +66,20 @@ class FolderContractTest extends ObjectStoreContract {
             assertThat(read(store, "line/old")).isEqualTo(random(5));
         } finally {
             run("umount", "-l", directory.toString());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"755, 700", "770, 770", "2770, 2770", "2755, 2750"})
+    void onlyASharedRootPassesItsGroupsAccessOn(String given, String expected) throws IOException {
+        Path folder = Files.createDirectories(directory.resolve(root));
+        run("chmod", given, folder.toString());
+
+        write(store, "tenant/line/object", random(5));
+
+        for (String inner : List.of("tenant", "tenant/line")) {
+            int mode = (int) Files.getAttribute(folder.resolve(inner), "unix:mode");
+            assertThat(Integer.toOctalString(mode & 07777)).isEqualTo(expected);
         }
     }
 

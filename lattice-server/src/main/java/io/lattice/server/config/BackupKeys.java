@@ -66,6 +66,18 @@ final class BackupKeys {
     private static final ConfigKey<Boolean> S3_INSTANCE_CREDENTIALS =
             ConfigKey.withDefault("backup.s3_instance_credentials", ValueType.bool(), false);
 
+    private static final ConfigKey<String> S3_SSE =
+            ConfigKey.optional(
+                    "backup.s3_sse",
+                    ValueType.text(
+                            Pattern.compile("AES256|aws:kms|aws:kms:dsse"),
+                            "\"AES256\", \"aws:kms\" or \"aws:kms:dsse\""));
+    private static final ConfigKey<String> S3_SSE_KMS_KEY_ID =
+            ConfigKey.optional(
+                    "backup.s3_sse_kms_key_id",
+                    ValueType.text(
+                            Pattern.compile("\\p{Graph}{1,2048}"),
+                            "the id, alias or ARN of a key"));
     private static final ConfigKey<Path> KEYRING =
             ConfigKey.optional("encryption.keyring_path", ValueType.path());
 
@@ -90,6 +102,8 @@ final class BackupKeys {
                 S3_CA,
                 S3_CREDENTIALS,
                 S3_INSTANCE_CREDENTIALS,
+                S3_SSE,
+                S3_SSE_KMS_KEY_ID,
                 KEYRING,
                 KEYRING_COMMAND);
     }
@@ -129,7 +143,17 @@ final class BackupKeys {
                         settings.get(S3_PATH_STYLE),
                         readable(settings, S3_CA),
                         readable(settings, S3_CREDENTIALS),
-                        settings.getOrDefault(S3_INSTANCE_CREDENTIALS));
+                        settings.getOrDefault(S3_INSTANCE_CREDENTIALS),
+                        settings.get(S3_SSE),
+                        settings.get(S3_SSE_KMS_KEY_ID));
+        if (s3.sseKmsKeyId() != null
+                && !settings.isBroken(S3_SSE)
+                && (s3.sse() == null || !s3.sse().startsWith("aws:kms"))) {
+            settings.report(
+                    S3_SSE_KMS_KEY_ID,
+                    ValueType.quote(s3.sseKmsKeyId()),
+                    "nothing unless backup.s3_sse is \"aws:kms\" or \"aws:kms:dsse\"");
+        }
         return new BackupConfig(
                 to,
                 s3,

@@ -22,6 +22,7 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /// Writes one keyspace (one tenant's data) at one revision as the contents of an etcd snapshot. The
 /// snapshot holds the keys with their history, the leases, the alarms, the users and roles, and the
@@ -56,8 +57,15 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
 
     /// Writes the snapshot file: the database, followed by its SHA-256.
     public void writeFile(OutputStream out) throws IOException {
+        writeFile(out, _ -> {});
+    }
+
+    /// Writes the snapshot file, and first announces the size of its database in bytes.
+    public void writeFile(OutputStream out, LongConsumer size) throws IOException {
+        BoltWriter.Layout layout = BoltWriter.measure(this);
+        size.accept(layout.bytes());
         MessageDigest sha256 = SnapshotFile.sha256();
-        BoltWriter.write(this, BoltWriter.measure(this), new DigestOutputStream(out, sha256));
+        BoltWriter.write(this, layout, new DigestOutputStream(out, sha256));
         out.write(sha256.digest());
     }
 

@@ -11,6 +11,7 @@ import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +101,10 @@ final class BackupFollowCommand implements Callable<Integer> {
             if (once && standby.followOnce()) {
                 return ExitCode.OK;
             }
-            standby.follow();
+            // The standby repeats its own polls, and must notice a promotion during an outage.
+            try (Archive polled = source.open(environment, Duration.ZERO)) {
+                new Standby(polled, importer, timelineId != null, out).follow();
+            }
             out.printf(
                     "lattice: tenant %s has been promoted, and follows the backup no longer%n",
                     importer.tenant());

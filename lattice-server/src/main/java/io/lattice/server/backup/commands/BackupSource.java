@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,8 @@ import picocli.CommandLine.Spec;
 /// The options that say where a backup is and how to read it. They default to a node's
 /// configuration file, if one is named.
 final class BackupSource {
+
+    private static final Duration RETRY_TIME = Duration.ofMinutes(5);
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec = CommandSpec.create();
@@ -138,10 +141,15 @@ final class BackupSource {
         return defaults == null ? null : defaults.keyring();
     }
 
-    /// Opens the backup.
+    /// Opens the backup. Its requests outlast an outage of five minutes.
     Archive open(Map<String, String> environment) throws IOException {
+        return open(environment, RETRY_TIME);
+    }
+
+    /// Opens the backup with another limit on the retries of a request.
+    Archive open(Map<String, String> environment, Duration retryTime) throws IOException {
         KeyringSource keyring = keyring(environment);
-        Archive stored = openStored(environment);
+        Archive stored = openStored(environment, retryTime);
         return new Archive(
                 stored.location(),
                 EncryptedStore.over(stored.store(), keyring, allowsPlain),
@@ -150,10 +158,19 @@ final class BackupSource {
 
     /// Opens the backup so that its objects are read as they are stored, without decryption.
     Archive openStored(Map<String, String> environment) throws IOException {
+        return openStored(environment, RETRY_TIME);
+    }
+
+    private Archive openStored(Map<String, String> environment, Duration retryTime)
+            throws IOException {
         BackupConfig defaults = configured(environment);
         Location location = location(defaults);
         ObjectStore plain =
-                location.open(s3(defaults == null ? S3Options.NONE : defaults.s3()), environment);
+                location.open(
+                        s3(defaults == null ? S3Options.NONE : defaults.s3()),
+                        environment,
+                        retryTime,
+                        text -> spec.commandLine().getErr().println("lattice: warning: " + text));
         return new Archive(location, plain, workDirectory(environment));
     }
 
@@ -183,7 +200,9 @@ final class BackupSource {
                 s3PathStyle != null ? s3PathStyle : defaults.pathStyle(),
                 s3Ca != null ? s3Ca : defaults.ca(),
                 s3Credentials != null ? s3Credentials : defaults.credentials(),
-                s3InstanceCredentials || defaults.instanceCredentials());
+                s3InstanceCredentials || defaults.instanceCredentials(),
+                defaults.sse(),
+                defaults.sseKmsKeyId());
     }
 
     private ParameterException misused(String text) {

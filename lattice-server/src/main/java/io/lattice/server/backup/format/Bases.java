@@ -56,7 +56,7 @@ public final class Bases {
                         .build();
         try (Upload upload = store.create(header.getPath())) {
             upload.write(member(header.toByteArray()));
-            return Gzip.upload(upload, snapshot::writeFile);
+            return Gzip.upload(upload, out -> snapshot.writeFile(out, upload::expect));
         }
     }
 

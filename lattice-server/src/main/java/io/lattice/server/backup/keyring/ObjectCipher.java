@@ -80,6 +80,11 @@ final class ObjectCipher {
         }
 
         @Override
+        public void expect(long bytes) {
+            stored.expect(bytes);
+        }
+
+        @Override
         public void commit() throws IOException {
             content.close();
             stored.commit();

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps objects as files below a folder. An upload is written under a temporary name, fsynced and
-/// renamed. Folders are created as needed, accessible only to their owner.
+/// renamed. Folders are created as needed, with the modes that [FolderAccess] gives them.
 final class FolderStore implements ObjectStore {
 
     /// The ending of a file that is still being written.
@@ -39,9 +39,9 @@ final class FolderStore implements ObjectStore {
     public Upload create(String path) throws IOException {
         Path file = root.resolve(path);
         try {
-            FileTrees.createPrivateDirectory(root);
-            FileTrees.createPrivateDirectory(file.resolveSibling(""));
-            return new FileUpload(file);
+            FolderAccess access = FolderAccess.of(root);
+            access.createFolder(file.resolveSibling(""));
+            return new FileUpload(file, access);
         } catch (IOException e) {
             throw failure("write", file, e);
         }
@@ -185,9 +185,11 @@ final class FolderStore implements ObjectStore {
         private final Path file;
         private final Path unfinished;
         private final FileChannel channel;
+        private final FolderAccess access;
         private long unsyncedBytes;
 
-        FileUpload(Path file) throws IOException {
+        FileUpload(Path file, FolderAccess access) throws IOException {
+            this.access = access;
             this.file = file;
             this.unfinished = file.resolveSibling(nameOf(file) + UNFINISHED);
             this.channel =
@@ -214,6 +216,7 @@ final class FolderStore implements ObjectStore {
         @Override
         public void commit() throws IOException {
             try {
+                access.share(unfinished);
                 channel.force(true);
                 channel.close();
                 FileTrees.moveOver(unfinished, file);

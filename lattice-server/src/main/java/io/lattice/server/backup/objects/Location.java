@@ -3,10 +3,13 @@ package io.lattice.server.backup.objects;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /// The root of an [ObjectStore]: a folder, or a prefix in a bucket.
 public sealed interface Location {
@@ -69,9 +72,23 @@ public sealed interface Location {
     ///
     /// @param environment the variables from which a bucket's region and credentials may come
     default ObjectStore open(S3Options s3, Map<String, String> environment) throws IOException {
+        return open(s3, environment, Duration.ZERO, LoggerFactory.getLogger(Location.class)::warn);
+    }
+
+    /// Opens a store that outlasts an outage of its bucket. A wrong endpoint, bucket or credential
+    /// still fails at once.
+    ///
+    /// @param retryTime how long a request is repeated after a failure that may pass
+    /// @param warnings receives problems that fail no call, on any thread
+    default ObjectStore open(
+            S3Options s3,
+            Map<String, String> environment,
+            Duration retryTime,
+            Consumer<String> warnings)
+            throws IOException {
         return switch (this) {
             case Folder(var path) -> new FolderStore(path);
-            case Bucket bucket -> S3Store.open(bucket, s3, environment);
+            case Bucket bucket -> S3Store.open(bucket, s3, environment, retryTime, warnings);
         };
     }
 }

@@ -93,13 +93,13 @@ record S3Credentials(String origin, AwsCredentialsProvider source)
         }
     }
 
-    /// Returns the keys of the named profile, or else of the file's only one, or else of `default`.
+    /// Returns the keys of the file's only profile, or else of the named one, or else of `default`.
     private static AwsCredentials fromFile(Path file, @Nullable String named) {
         Map<String, Profile> profiles = profiles(file);
         String name =
-                named != null
-                        ? named
-                        : profiles.size() == 1 ? profiles.keySet().iterator().next() : "default";
+                profiles.size() == 1
+                        ? profiles.keySet().iterator().next()
+                        : Objects.requireNonNullElse(named, "default");
         Profile profile = profiles.get(name);
         if (profile == null) {
             throw new UnavailableException("there is no section [%s]".formatted(name), null);

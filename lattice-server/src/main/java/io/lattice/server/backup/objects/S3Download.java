@@ -1,17 +1,24 @@
 package io.lattice.server.backup.objects;
 
+import com.google.common.io.ByteStreams;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.sync.ResponseTransformer;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
-/// The content of an object in a bucket. A broken connection is always a plain [IOException], so
-/// that no reader takes it for a cut object.
+/// The content of an object in a bucket. After a broken connection, it asks for the rest, for as
+/// long as [Retries] allows. It then fails with a plain [IOException], so that no reader takes the
+/// failure for a cut object.
 final class S3Download extends InputStream {
 
     private final S3Calls calls;
-    private final ResponseInputStream<GetObjectResponse> content;
+    private ResponseInputStream<GetObjectResponse> content;
 
     /// The length that the server has announced. It is 0 for a chunked response, whose end the HTTP
     /// client checks.
@@ -19,10 +26,19 @@ final class S3Download extends InputStream {
 
     private long receivedBytes;
 
-    S3Download(S3Calls calls, ResponseInputStream<GetObjectResponse> content) {
+    /// Begins the download.
+    S3Download(S3Calls calls) throws IOException {
         this.calls = calls;
-        this.content = content;
+        this.content = calls.run(s3 -> get(s3, calls, null));
         this.expectedBytes = Objects.requireNonNullElse(content.response().contentLength(), 0L);
+    }
+
+    private static ResponseInputStream<GetObjectResponse> get(
+            S3Client s3, S3Calls calls, @Nullable String range) {
+        // Without the zero, the SDK aborts a stream that is not read within a minute.
+        return s3.getObject(
+                request -> request.bucket(calls.bucket()).key(calls.key()).range(range),
+                ResponseTransformer.toInputStream(Duration.ZERO));
     }
 
     @Override
@@ -37,24 +53,59 @@ final class S3Download extends InputStream {
         if (length == 0) {
             return 0;
         }
+        Retries.Attempts attempts = calls.retries().begin();
+        for (boolean broken = false; ; broken = true) {
+            try {
+                if (broken) {
+                    resume();
+                }
+                return receive(bytes, offset, length);
+            } catch (IOException e) {
+                // A chunked response can break after its last byte.
+                if (expectedBytes == 0 && S3Failures.hasCode(e, "InvalidRange")) {
+                    return -1;
+                }
+                attempts.pauseOrThrow(e);
+            }
+        }
+    }
+
+    private int receive(byte[] bytes, int offset, int length) throws IOException {
         int count;
         try {
             count = content.read(bytes, offset, length);
         } catch (IOException | RuntimeException e) {
-            IOException failure = brokenOff(S3Failures.reason(e));
-            failure.initCause(e);
-            throw failure;
+            throw brokenOff(e);
         }
         if (count < 0 && receivedBytes < expectedBytes) {
-            throw brokenOff("the connection was closed");
+            throw brokenOff(new EOFException("the connection was closed"));
         }
         receivedBytes += Math.max(count, 0);
         return count;
     }
 
-    private IOException brokenOff(String reason) {
+    private void resume() throws IOException {
+        content.abort();
+        content = calls.runOnce(s3 -> get(s3, calls, "bytes=" + receivedBytes + "-"));
+        String range = content.response().contentRange();
+        if (range == null) {
+            // A server may ignore the range and send the whole object.
+            try {
+                ByteStreams.skipFully(content, receivedBytes);
+            } catch (IOException | RuntimeException e) {
+                throw brokenOff(e);
+            }
+        } else if (!range.startsWith("bytes " + receivedBytes + "-")) {
+            throw calls.failure(
+                    "the server does not continue the download at byte " + receivedBytes);
+        }
+    }
+
+    private IOException brokenOff(Exception cause) {
         return calls.failure(
-                "the download broke off after %d bytes: %s".formatted(receivedBytes, reason));
+                "the download broke off after %d bytes: %s"
+                        .formatted(receivedBytes, S3Failures.reason(cause)),
+                cause);
     }
 
     /// Releases the connection. The HTTP client closes it, unless little is left to read.

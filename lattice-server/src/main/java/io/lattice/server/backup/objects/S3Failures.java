@@ -1,6 +1,7 @@
 package io.lattice.server.backup.objects;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.Strings;
 import com.google.common.base.Throwables;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -28,6 +29,31 @@ final class S3Failures {
         return failure.getCause() instanceof AwsServiceException refusal
                 && refusal.awsErrorDetails() != null
                 && code.equals(refusal.awsErrorDetails().errorCode());
+    }
+
+    /// Returns whether a failure of [S3Calls] may pass by itself.
+    ///
+    /// @param reached whether the server has ever responded
+    static boolean isTransient(IOException failure, boolean reached) {
+        List<Throwable> chain = Throwables.getCausalChain(failure);
+        for (Throwable cause : chain) {
+            if (cause instanceof AwsServiceException refusal) {
+                int status = refusal.statusCode();
+                return (status >= HttpURLConnection.HTTP_INTERNAL_ERROR
+                                && status != HttpURLConnection.HTTP_NOT_IMPLEMENTED)
+                        || status == HttpURLConnection.HTTP_CLIENT_TIMEOUT
+                        || refusal.isThrottlingException()
+                        || hasCode(failure, "RequestTimeout");
+            }
+        }
+        // This includes a response that was cut short and cannot be parsed.
+        return reached && chain.size() > 1;
+    }
+
+    /// Returns whether a refusal has one of S3's error codes.
+    static boolean isExplained(AwsServiceException refusal) {
+        return refusal.awsErrorDetails() != null
+                && !Strings.isNullOrEmpty(refusal.awsErrorDetails().errorCode());
     }
 
     /// Returns the cause of a failure as one line.
@@ -75,7 +101,8 @@ final class S3Failures {
                                     .firstMatchingHeader("x-amz-bucket-region")
                                     .map(region -> "the bucket is in the region " + region)
                                     .orElse("the bucket is in another region");
-                    // Java's client drops the details if the server refuses an announced body.
+                    case "InvalidObjectState" ->
+                            "the object is archived; fetch it back into a readable storage class";
                     case String none
                             when none.isEmpty() && status == HttpURLConnection.HTTP_FORBIDDEN ->
                             "the credentials are wrong or lack a permission";

@@ -15,13 +15,17 @@ import org.jspecify.annotations.Nullable;
 /// @param credentials a file in the format of `~/.aws/credentials`; null to take the credentials
 ///     from the environment
 /// @param instanceCredentials whether the instance metadata service may be asked for credentials
+/// @param sse the server-side encryption to ask for; null for the bucket's default
+/// @param sseKmsKeyId the key for that encryption; null for the server's default
 public record S3Options(
         @Nullable URI endpoint,
         @Nullable String region,
         @Nullable Boolean pathStyle,
         @Nullable Path ca,
         @Nullable Path credentials,
-        boolean instanceCredentials) {
+        boolean instanceCredentials,
+        @Nullable String sse,
+        @Nullable String sseKmsKeyId) {
 
     /// Describes the valid endpoints, for messages.
     public static final String ENDPOINT_ALLOWED =
@@ -29,6 +33,17 @@ public record S3Options(
 
     /// The options when none is given.
     public static final S3Options NONE = new S3Options(null, null, null, null, null, false);
+
+    /// Creates options that leave server-side encryption to the bucket.
+    public S3Options(
+            @Nullable URI endpoint,
+            @Nullable String region,
+            @Nullable Boolean pathStyle,
+            @Nullable Path ca,
+            @Nullable Path credentials,
+            boolean instanceCredentials) {
+        this(endpoint, region, pathStyle, ca, credentials, instanceCredentials, null, null);
+    }
 
     /// Returns the endpoint that a text names, or null if it names none.
     public static @Nullable URI parseEndpoint(String text) {

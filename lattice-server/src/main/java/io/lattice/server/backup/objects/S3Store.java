@@ -8,12 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.core.sync.ResponseTransformer;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CommonPrefix;
-import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.DeleteObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
 import software.amazon.awssdk.services.s3.model.ListMultipartUploadsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
@@ -29,21 +31,37 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 /// other vendors' servers share with Amazon's.
 final class S3Store implements ObjectStore {
 
-    /// A larger body waits for the server's consent. Otherwise a refusal would look like a broken
-    /// connection.
-    private static final long UNANNOUNCED_BYTES_MAX = 64 << 10;
+    /// How many parts all uploads together may send while they fill their next ones.
+    private static final int BACKGROUND_PARTS_MAX = 3;
 
     private final S3Client client;
     private final Location.Bucket bucket;
+    private final S3Options options;
+    private final Retries retries;
+    private final Consumer<String> warnings;
+    private final Semaphore backgroundParts = new Semaphore(BACKGROUND_PARTS_MAX);
+    private final AtomicBoolean warnedOfVersions = new AtomicBoolean();
 
-    private S3Store(S3Client client, Location.Bucket bucket) {
+    private S3Store(
+            S3Client client,
+            Location.Bucket bucket,
+            S3Options options,
+            Duration retryTime,
+            Consumer<String> warnings) {
         this.client = client;
         this.bucket = bucket;
+        this.options = options;
+        this.retries = new Retries(retryTime, warnings);
+        this.warnings = warnings;
     }
 
     /// Opens a store without contacting the server.
     static ObjectStore open(
-            Location.Bucket bucket, S3Options options, Map<String, String> environment)
+            Location.Bucket bucket,
+            S3Options options,
+            Map<String, String> environment,
+            Duration retryTime,
+            Consumer<String> warnings)
             throws IOException {
         try {
             SdkSettings settings = new SdkSettings(options, environment);
@@ -57,10 +75,9 @@ final class S3Store implements ObjectStore {
                             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                             .serviceConfiguration(s3 ->
-                                    s3.chunkedEncodingEnabled(false)
-                                            .expectContinueThresholdInBytes(UNANNOUNCED_BYTES_MAX))
+                                    s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
                             .build();
-            return new S3Store(client, bucket);
+            return new S3Store(client, bucket, options, retryTime, warnings);
         } catch (IOException | RuntimeException e) {
             throw new IOException("cannot use %s: %s".formatted(bucket, S3Failures.reason(e)), e);
         }
@@ -68,21 +85,13 @@ final class S3Store implements ObjectStore {
 
     @Override
     public Upload create(String path) {
-        return new S3Upload(calls("write", keyOf(path)));
+        return new S3Upload(new S3Writes(calls("write", keyOf(path)), options), backgroundParts);
     }
 
     @Override
     public InputStream open(String path) throws IOException {
-        S3Calls calls = calls("read", keyOf(path));
-        GetObjectRequest request =
-                GetObjectRequest.builder().bucket(calls.bucket()).key(calls.key()).build();
         try {
-            // Without the zero, the SDK aborts a stream that is not read within a minute.
-            return new S3Download(
-                    calls,
-                    calls.run(s3 ->
-                            s3.getObject(
-                                    request, ResponseTransformer.toInputStream(Duration.ZERO))));
+            return new S3Download(calls("read", keyOf(path)));
         } catch (IOException e) {
             throw S3Failures.hasCode(e, "NoSuchKey")
                     ? new BadObjectException(path, "is missing", e)
@@ -138,9 +147,19 @@ final class S3Store implements ObjectStore {
     private void deleteKey(String key) throws IOException {
         S3Calls calls = calls("delete", key);
         // Amazon's server reports success for a missing object, but not every server does.
-        calls.runUnless(
-                "NoSuchKey",
-                s3 -> s3.deleteObject(request -> request.bucket(calls.bucket()).key(calls.key())));
+        DeleteObjectResponse response =
+                calls.runUnless(
+                        "NoSuchKey",
+                        s3 ->
+                                s3.deleteObject(request ->
+                                        request.bucket(calls.bucket()).key(calls.key())));
+        if (response != null
+                && Boolean.TRUE.equals(response.deleteMarker())
+                && !warnedOfVersions.getAndSet(true)) {
+            warnings.accept(
+                    "the bucket %s is versioned, so deleted objects, also those of erased tenants, remain as old versions until a lifecycle rule expires noncurrent versions"
+                            .formatted(bucket.name()));
+        }
     }
 
     /// Some servers, such as SeaweedFS, go on listing a folder whose objects are deleted.
@@ -171,7 +190,7 @@ final class S3Store implements ObjectStore {
             if (upload.key().startsWith(prefix)
                     && upload.key().indexOf('/', prefix.length()) < 0
                     && beganBefore(calls, upload, before)) {
-                S3Upload.abort(calls, upload.uploadId());
+                S3Writes.abort(calls, upload.uploadId());
             }
         }
     }
@@ -202,7 +221,7 @@ final class S3Store implements ObjectStore {
     }
 
     private S3Calls calls(String verb, String key) {
-        return new S3Calls(client, verb, bucket.name(), key);
+        return new S3Calls(client, retries, verb, bucket.name(), key);
     }
 
     private String keyOf(String path) {

@@ -1,35 +1,40 @@
 package io.lattice.server.backup.objects;
 
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
-import software.amazon.awssdk.services.s3.model.CreateMultipartUploadRequest;
-import software.amazon.awssdk.services.s3.model.PutObjectRequest;
-import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
-/// Writes an object to a bucket, holding at most one part in memory. An object that fits into one
-/// part takes one request, and a larger one becomes a multipart upload.
+/// Writes an object to a bucket. An object that fits into one part takes one request, and a larger
+/// one becomes a multipart upload. All parts but the last are equal, as some servers demand.
+///
+/// An upload holds one part in memory, and one more for each permit that it takes to send a part in
+/// the background. If no permit is free, the writer sends the part itself.
 final class S3Upload extends Upload {
 
     /// S3 allows no more parts.
     private static final int PARTS_MAX = 10_000;
 
+    /// Leaves room for what encryption and the compression of random data add to an expected size.
+    private static final int PARTS_PLANNED = 9_800;
+
     /// S3 allows no smaller parts.
-    private static final int SMALL_PART_BYTES = 5 << 20;
+    private static final int PART_BYTES_MIN = 5 << 20;
 
-    /// Only an object of more than 24 GiB needs more memory. An object can have 122 GiB.
-    private static final int SMALL_PARTS = 5_000;
+    private static final int PART_BYTES_MAX = 16 << 20;
 
-    private static final int LARGE_PART_BYTES = 20 << 20;
-
-    private final S3Calls calls;
-    private final List<CompletedPart> parts = new ArrayList<>();
-    private final PartBuffer buffer = new PartBuffer();
+    private final S3Writes writes;
+    private final Semaphore background;
+    private final List<CompletedPart> sent = new ArrayList<>();
+    private final Queue<Task<CompletedPart>> sending = new ArrayDeque<>();
+    private PartBuffer buffer = new PartBuffer();
+    private int partBytes = PART_BYTES_MIN;
 
     /// The multipart upload that has begun and is not complete.
     private @Nullable String uploadId;
@@ -37,8 +42,16 @@ final class S3Upload extends Upload {
     /// False after a failure, which may have lost bytes, and after the end.
     private boolean writable = true;
 
-    S3Upload(S3Calls calls) {
-        this.calls = calls;
+    S3Upload(S3Writes writes, Semaphore background) {
+        this.writes = writes;
+        this.background = background;
+    }
+
+    @Override
+    public void expect(long bytes) {
+        if (uploadId == null) {
+            partBytes = Math.clamp(bytes / PARTS_PLANNED, partBytes, PART_BYTES_MAX);
+        }
     }
 
     @Override
@@ -46,12 +59,12 @@ final class S3Upload extends Upload {
         Objects.checkFromIndexSize(offset, length, bytes.length);
         requireWritable();
         for (int done = 0; done < length; ) {
-            if (buffer.size() == partBytes()) {
+            if (buffer.size() == partBytes) {
                 writable = false;
                 sendPart();
                 writable = true;
             }
-            int count = Math.min(length - done, partBytes() - buffer.size());
+            int count = Math.min(length - done, partBytes - buffer.size());
             buffer.append(bytes, offset + done, count);
             done += count;
         }
@@ -62,25 +75,15 @@ final class S3Upload extends Upload {
         requireWritable();
         writable = false;
         if (uploadId == null) {
-            PutObjectRequest request =
-                    PutObjectRequest.builder()
-                            .bucket(calls.bucket())
-                            .key(calls.key())
-                            .contentMD5(buffer.md5())
-                            .build();
-            RequestBody body = buffer.body();
-            calls.run(s3 -> s3.putObject(request, body));
+            writes.put(buffer);
             return;
         }
         sendPart();
-        CompleteMultipartUploadRequest request =
-                CompleteMultipartUploadRequest.builder()
-                        .bucket(calls.bucket())
-                        .key(calls.key())
-                        .uploadId(uploadId)
-                        .multipartUpload(upload -> upload.parts(parts))
-                        .build();
-        calls.run(s3 -> s3.completeMultipartUpload(request));
+        while (!sending.isEmpty()) {
+            sent.add(sending.remove().await());
+        }
+        sent.sort(Comparator.comparing(CompletedPart::partNumber));
+        writes.complete(uploadId, sent);
         uploadId = null;
     }
 
@@ -88,61 +91,43 @@ final class S3Upload extends Upload {
     @Override
     public void close() throws IOException {
         writable = false;
+        sending.forEach(Task::cancel);
         String unfinished = uploadId;
         uploadId = null;
         if (unfinished != null) {
-            abort(calls, unfinished);
+            S3Writes.abort(writes.calls(), unfinished);
         }
-    }
-
-    /// Removes the parts of a multipart upload, if it still exists.
-    static void abort(S3Calls calls, String uploadId) throws IOException {
-        calls.runUnless(
-                "NoSuchUpload",
-                s3 ->
-                        s3.abortMultipartUpload(request ->
-                                request.bucket(calls.bucket())
-                                        .key(calls.key())
-                                        .uploadId(uploadId)));
     }
 
     private void requireWritable() throws IOException {
         if (!writable) {
-            throw calls.failure("the upload has ended");
+            throw writes.calls().failure("the upload has ended");
         }
-    }
-
-    private int partBytes() {
-        return parts.size() < SMALL_PARTS ? SMALL_PART_BYTES : LARGE_PART_BYTES;
     }
 
     private void sendPart() throws IOException {
-        if (parts.size() == PARTS_MAX) {
-            throw calls.failure("the object needs more than %d parts".formatted(PARTS_MAX));
+        while (!sending.isEmpty() && sending.element().isDone()) {
+            sent.add(sending.remove().await());
+        }
+        int number = sent.size() + sending.size() + 1;
+        if (number > PARTS_MAX) {
+            throw writes.calls()
+                    .failure(
+                            "the object needs more than %d parts of %d bytes"
+                                    .formatted(PARTS_MAX, partBytes));
         }
         if (uploadId == null) {
-            CreateMultipartUploadRequest request =
-                    CreateMultipartUploadRequest.builder()
-                            .bucket(calls.bucket())
-                            .key(calls.key())
-                            .build();
-            uploadId = calls.run(s3 -> s3.createMultipartUpload(request)).uploadId();
-            if (uploadId == null) {
-                throw calls.failure("the server has not begun a multipart upload");
-            }
+            uploadId = writes.begin();
         }
-        int number = parts.size() + 1;
-        UploadPartRequest request =
-                UploadPartRequest.builder()
-                        .bucket(calls.bucket())
-                        .key(calls.key())
-                        .uploadId(uploadId)
-                        .partNumber(number)
-                        .contentMD5(buffer.md5())
-                        .build();
-        RequestBody body = buffer.body();
-        String tag = calls.run(s3 -> s3.uploadPart(request, body)).eTag();
-        parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
-        buffer.clear();
+        String id = uploadId;
+        PartBuffer part = buffer;
+        // The first part goes alone, so that a refusal ends the upload before more is produced.
+        if (number > 1 && background.tryAcquire()) {
+            sending.add(Task.start(() -> writes.putPart(id, number, part), background::release));
+            buffer = new PartBuffer();
+        } else {
+            sent.add(writes.putPart(id, number, part));
+            buffer.clear();
+        }
     }
 }

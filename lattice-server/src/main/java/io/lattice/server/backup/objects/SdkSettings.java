@@ -45,6 +45,8 @@ final class SdkSettings {
         System.setProperty("aws.sharedCredentialsFile", "/dev/null");
         // Java keeps five idle connections, so most parallel requests would need a handshake.
         System.getProperties().putIfAbsent("http.maxConnections", "128");
+        // Otherwise Java does not send a proxy's password when it asks for a tunnel.
+        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
     }
 
     private final Map<String, String> environment;
@@ -52,14 +54,20 @@ final class SdkSettings {
 
     SdkSettings(S3Options options, Map<String, String> environment) {
         this.environment = environment;
-        String name = options.region() != null ? options.region() : variable("AWS_REGION");
+        String name =
+                options.region() != null
+                        ? options.region()
+                        : variable("AWS_REGION", "AWS_DEFAULT_REGION");
         this.region = Region.of(Objects.requireNonNullElse(name, "us-east-1"));
     }
 
-    /// Returns the value of a variable without blanks at its ends, or null if nothing remains.
-    @Nullable String variable(String name) {
-        String value = environment.get(name);
-        return value == null || value.isBlank() ? null : value.strip();
+    /// Returns the first of some variables that is not blank, without blanks at its ends, or null.
+    @Nullable String variable(String... names) {
+        return Stream.of(names)
+                .map(name -> environment.getOrDefault(name, "").strip())
+                .filter(value -> !value.isEmpty())
+                .findFirst()
+                .orElse(null);
     }
 
     /// Returns what the SDK gets instead of the user's files.
@@ -78,7 +86,8 @@ final class SdkSettings {
             B builder, @Nullable URI endpoint, @Nullable Path ca) throws IOException {
         boolean plain = endpoint != null && "http".equals(endpoint.getScheme());
         SSLSocketFactory tls = plain ? null : trusting(ca != null ? ca : systemCertificates());
-        builder.httpClient(UrlConnectionHttpClient.create(url -> connection(url, tls)));
+        ProxyRoute route = ProxyRoute.of(plain ? "http" : "https", this);
+        builder.httpClient(UrlConnectionHttpClient.create(url -> connection(route, url, tls)));
         builder.region(region);
         // The mode "auto", which a variable could select, asks the instance metadata service.
         builder.defaultsMode(DefaultsMode.STANDARD);
@@ -95,9 +104,10 @@ final class SdkSettings {
         return builder;
     }
 
-    private static HttpURLConnection connection(URI url, @Nullable SSLSocketFactory tls) {
+    private static HttpURLConnection connection(
+            ProxyRoute route, URI url, @Nullable SSLSocketFactory tls) {
         try {
-            HttpURLConnection connection = (HttpURLConnection) url.toURL().openConnection();
+            HttpURLConnection connection = route.open(url);
             connection.setConnectTimeout(CONNECT_TIMEOUT_MS);
             connection.setReadTimeout(READ_TIMEOUT_MS);
             if (tls != null && connection instanceof HttpsURLConnection secure) {
@@ -112,7 +122,7 @@ final class SdkSettings {
     /// Returns the system's file of certificates, or null if it has none. The bundled Java runtime
     /// knows only the authorities from the day of its release.
     private @Nullable Path systemCertificates() {
-        String named = variable("SSL_CERT_FILE");
+        String named = variable("AWS_CA_BUNDLE", "SSL_CERT_FILE");
         return named != null
                 ? Path.of(named)
                 : Stream.of(

@@ -7,6 +7,10 @@ import java.io.OutputStream;
 /// an upload that was not committed discards it.
 public abstract class Upload extends OutputStream {
 
+    /// Announces an upper estimate of the object's size, before its first megabyte is written.
+    /// Without it, an object in a bucket can have 48 GiB. It does not block.
+    public void expect(long bytes) {}
+
     /// Makes the object visible and durable. If this fails, the object may exist nevertheless.
     public abstract void commit() throws IOException;
 

@@ -130,6 +130,11 @@ final class GuardedCalls implements AutoCloseable {
                 }
 
                 @Override
+                public void expect(long bytes) {
+                    upload.expect(bytes);
+                }
+
+                @Override
                 public void commit() throws IOException {
                     run(_ -> upload.commit());
                 }

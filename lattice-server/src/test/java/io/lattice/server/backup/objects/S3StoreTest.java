@@ -201,7 +201,7 @@ class S3StoreTest {
                         directory.resolve("two"),
                         section.formatted("other") + section.formatted("default"));
 
-        open(one, KEYS).delete("object");
+        open(one, Map.of("AWS_PROFILE", "other", "AWS_ACCESS_KEY_ID", "key")).delete("object");
         open(two, KEYS).delete("object");
         open(two, Map.of("AWS_PROFILE", "other")).delete("object");
 

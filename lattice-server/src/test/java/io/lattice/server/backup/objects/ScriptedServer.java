@@ -28,6 +28,9 @@ final class ScriptedServer implements AutoCloseable {
     /// The failures of connections so far.
     final List<IOException> failures = new CopyOnWriteArrayList<>();
 
+    /// If false, the script responds as soon as the headers have arrived.
+    volatile boolean readsBodies = true;
+
     private final ServerSocket socket = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
 
     ScriptedServer(Script script) throws IOException {
@@ -46,7 +49,7 @@ final class ScriptedServer implements AutoCloseable {
         }
     }
 
-    private static String read(Socket client) throws IOException {
+    private String read(Socket client) throws IOException {
         BufferedReader in =
                 new BufferedReader(
                         new InputStreamReader(
@@ -54,6 +57,9 @@ final class ScriptedServer implements AutoCloseable {
         StringBuilder request = new StringBuilder();
         for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
             request.append(line).append('\n');
+        }
+        if (!readsBodies) {
+            return request.toString();
         }
         if (request.indexOf("100-continue") >= 0) {
             send(client, "HTTP/1.1 100 Continue\r\n\r\n");
