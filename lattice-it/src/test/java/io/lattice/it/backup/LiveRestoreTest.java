@@ -4,6 +4,7 @@ import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -14,10 +15,17 @@ import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TenantChannels;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.telemetry.Scrape;
+import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.DescribeImportRequest;
+import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,9 +155,7 @@ class LiveRestoreTest {
         assertThat(followOnce(node, "acme").err()).contains("has begun the timeline");
         assertThat(progressSecond(node)).isEqualTo(polled);
 
-        node.run("tenant", "suspend", "copy").orThrow();
-        node.run("tenant", "erase", "copy", "--yes").orThrow();
-        node.run("tenant", "create", "copy").orThrow();
+        recreate(node, "copy");
         node.put("default", "k", "two");
         node.awaitSaved("default");
         followOnce(node, "default").orThrow();
@@ -158,15 +164,121 @@ class LiveRestoreTest {
         assertThat(node.get("copy", "k")).isEqualTo("two");
     }
 
+    @Test
+    @Tag("faults")
+    void aStandbyCrossesAGapButNeverFollowsAnotherOwnerOfItsName() throws IOException {
+        BackedUpNode node = start("gap");
+        Path folder = folder("gap");
+        node.run("tenant", "create", "shop").orThrow();
+        node.put("shop", "k", "one");
+        node.awaitSaved("shop");
+        List<String> follow =
+                node.connected(
+                        "backup", "follow", "--from", folder, "--tenant=shop", "--into=copy");
+        run(follow, "--once").orThrow();
+        node.put("shop", "k", "two");
+        TimelineId timeline =
+                new TimelineId("shop", node.awaitSaved("shop").getMark().getTimeline());
+        List<ObjectName.Segment> lost;
+        try (Stream<Path> objects = Files.list(folder.resolve(timeline.toString()))) {
+            lost =
+                    Timeline.only(
+                            ObjectName.Segment.class,
+                            objects.map(file -> ObjectName.parse(file.getFileName().toString()))
+                                    .toList());
+        }
+        node.put("shop", "k", "three");
+        node.run("backup", "now", "--tenant=shop", "--base").orThrow();
+        for (ObjectName segment : lost) {
+            Files.delete(folder.resolve(timeline.path(segment)));
+        }
+        // The timeline goes on after this mark, so a copy of the cluster has written it.
+        Files.createFile(folder.resolve(new ErasureMark(timeline, 1_000_000_000).path()));
+
+        assertThat(run(follow, "--once").err()).contains("is missing", "--start-over");
+        assertThat(run(follow, "--once", "--start-over").orThrow().out()).contains("at revision 4");
+
+        recreate(node, "shop");
+        node.put("shop", "k", "of the next owner");
+        node.awaitSaved("shop");
+        assertThat(run(follow, "--once").err())
+                .contains("was erased")
+                .doesNotContain("--start-over");
+        assertThat(run(follow, "--once", "--start-over", "--yes").err()).contains("another tenant");
+
+        follow.add("--timeline=" + timeline.id());
+        try (ServerProcess follower =
+                ServerProcess.start("follow", follow, Map.of(), CLUSTERS.directory("gap.log"))) {
+            Await.until(
+                    "the follower runs",
+                    LIMIT,
+                    () -> follower.logText().contains("at revision 4"),
+                    follower::logText);
+            follower.signal("STOP");
+            recreate(node, "copy");
+            follower.signal("CONT");
+
+            assertThat(follower.awaitExit(LIMIT)).isEqualTo(1);
+            assertThat(follower.logText()).contains("no longer holds the copy");
+        }
+    }
+
+    @Test
+    @Tag("faults")
+    void aStandbyIsPromotedAfterItsFollowerDiedWithinARevision() {
+        BackedUpNode node = start("torn");
+        node.put("acme", "k", "whole".repeat(1000));
+        node.awaitSaved("acme");
+        node.run(
+                        "backup",
+                        "follow",
+                        "--from",
+                        folder("torn"),
+                        "--tenant=acme",
+                        "--into=copy",
+                        "--once")
+                .orThrow();
+        AdminGrpc.AdminBlockingStub admin =
+                AdminGrpc.newBlockingStub(node.cluster().client(0).channel());
+        long imports =
+                admin.describeImport(DescribeImportRequest.newBuilder().setTenant("copy").build())
+                        .getResidence()
+                        .getImports();
+        ImportRequest.Builder part = ImportRequest.newBuilder().setTenant("copy");
+        part.getStepBuilder()
+                .getAppendBuilder()
+                .setImports(imports)
+                .addRecordsBuilder()
+                .getChangeBuilder()
+                .setRevision(3)
+                .setKey(ByteString.copyFromUtf8("k"))
+                .setDeleted(true);
+        var _ = admin.importHistory(part.build());
+
+        assertThat(node.run("tenant", "promote", "copy").orThrow().out())
+                .contains("lacks the changes of revision 3");
+
+        node.compact("copy", node.put("copy", "later", "v"));
+        assertThat(node.get("copy", "k")).isEqualTo(node.get("acme", "k"));
+    }
+
+    private static void recreate(BackedUpNode node, String tenant) {
+        node.run("tenant", "suspend", tenant).orThrow();
+        node.run("tenant", "erase", tenant, "--yes").orThrow();
+        node.run("tenant", "create", tenant).orThrow();
+    }
+
+    private static Command.Result run(List<String> command, String... options) {
+        return Command.run(LIMIT, Stream.concat(command.stream(), Stream.of(options)).toList());
+    }
+
     private static List<String> followIntoCopy(BackedUpNode node, String tenant) {
         return node.connected(
                 "backup", "follow", "--from", folder("idle"), "--tenant=" + tenant, "--into=copy");
     }
 
     private static Command.Result followOnce(BackedUpNode node, String tenant) {
-        List<String> command = followIntoCopy(node, tenant);
-        command.add("--once");
-        return Command.run(LIMIT, command);
+        return run(followIntoCopy(node, tenant), "--once");
     }
 
     /// Makes a tenant's backup look as if a restored cluster had begun a second timeline.
