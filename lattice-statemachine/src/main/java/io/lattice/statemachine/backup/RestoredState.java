@@ -1,5 +1,6 @@
 package io.lattice.statemachine.backup;
 
+import io.lattice.proto.store.BackupMark;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.Family;
@@ -167,11 +168,29 @@ public final class RestoredState {
             }
             // The new cluster may use revisions again, so its backups need timelines of their own.
             for (Keyspace keyspace : StoreMetadata.load(store).keyspaces().all()) {
-                buffer.delete(Family.META, KeyCodec.backupMark(keyspace.id()));
+                if (!keyspace.backup().equals(BackupMark.getDefaultInstance())) {
+                    buffer.put(
+                            Family.META,
+                            KeyCodec.backupMark(keyspace.id()),
+                            descendantOf(keyspace.backup()).toByteArray());
+                }
             }
             store.write(buffer);
             store.flush();
         }
+    }
+
+    /// Returns a mark without a timeline that remembers from which backup the data descends.
+    private static BackupMark descendantOf(BackupMark mark) {
+        BackupMark.Builder next = BackupMark.newBuilder().addAllSetbacks(mark.getSetbacksList());
+        if (!mark.getTimeline().isEmpty()) {
+            next.getSourceBuilder()
+                    .setTimeline(mark.getTimeline())
+                    .setKeyId(mark.getBase().getKeyId());
+        } else if (mark.hasSource()) {
+            next.setSource(mark.getSource());
+        }
+        return next.build();
     }
 
     /// Moves the output of `lattice snapshot restore` into a data directory, if there is any.

@@ -61,7 +61,7 @@ record Points(ObjectStore store, Timeline timeline) {
 
     /// Returns the setbacks that the newest readable segment names. A restore of an earlier point must
     /// not depend on the newest segments being intact.
-    private List<ClockSetback> setbacks() throws IOException {
+    List<ClockSetback> setbacks() throws IOException {
         for (ObjectName.Segment segment :
                 timeline.segments().reversed().stream().limit(HEADERS_MAX).toList()) {
             try {

@@ -2,9 +2,12 @@ package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.history.HistoryRecord;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Provenance;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
@@ -37,6 +40,7 @@ public final class Restore {
     private final ObjectStore store;
     private final Timeline timeline;
     private final Point point;
+    private @Nullable Provenance provenance;
 
     Restore(ObjectStore store, Timeline timeline, Point point) {
         this.store = store;
@@ -72,16 +76,24 @@ public final class Restore {
 
     /// Returns the Raft group that held the tenant.
     public String group() throws IOException {
+        return provenance().group();
+    }
+
+    /// Returns the id of the tenant that owned the data. It is empty for a name's original owner.
+    public String tenantId() throws IOException {
+        return provenance().tenantId();
+    }
+
+    private Provenance provenance() throws IOException {
+        if (provenance != null) {
+            return provenance;
+        }
         BadObjectException failure = null;
-        // A base and its segment both name the group.
+        // A base and its segment have the same provenance.
         for (ObjectName name : timeline.at(point.sequence())) {
             try {
-                return switch (name) {
-                    case ObjectName.Base base ->
-                            Bases.header(store, timeline.id(), base).getGroup();
-                    case ObjectName.Segment segment ->
-                            Segments.header(store, timeline.id(), segment).getGroup();
-                };
+                provenance = Provenance.of(store, timeline.id(), name);
+                return provenance;
             } catch (BadObjectException e) {
                 failure = e;
             }
@@ -172,6 +184,9 @@ public final class Restore {
         state =
                 KeyspaceRestore.raised(
                         state.compactedAt(Math.min(state.compactRevision(), readable)), bump);
+        state =
+                state.withResidence(Residence.newBuilder().setTenantId(tenantId()).build())
+                        .withBackup(mark());
         writer.finish(state, loaded.droppedUpTo());
         return new Result(
                 state,
@@ -181,6 +196,19 @@ public final class Restore {
                         end.name(),
                         point.toString(),
                         Long.toString(bump)));
+    }
+
+    /// Returns the mark by which the restored cluster can show that it descends from this backup. Nodes
+    /// that restore from a growing backup get different marks, until their leader first replaces it.
+    private BackupMark mark() throws IOException {
+        return BackupMark.newBuilder()
+                .setSource(
+                        BackupMark.Source.newBuilder()
+                                .setTimeline(timeline.id().id())
+                                .setSequence(timeline.objects().last().sequence())
+                                .setKeyId(store.keyId()))
+                .addAllSetbacks(new Points(store, timeline).setbacks())
+                .build();
     }
 
     /// A plan whose base is verified.
