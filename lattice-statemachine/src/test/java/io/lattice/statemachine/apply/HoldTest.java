@@ -107,7 +107,10 @@ class HoldTest {
 
         try (StateStore store = StateStore.open(root.resolve("store"), StoreOptions.defaults())) {
             assertThat(store.keyspaces().get(KEYSPACE).backup())
-                    .isEqualTo(BackupMark.getDefaultInstance());
+                    .isEqualTo(
+                            BackupMark.newBuilder()
+                                    .setSource(BackupMark.Source.newBuilder().setTimeline("old"))
+                                    .build());
         }
     }
 

@@ -2,16 +2,15 @@ package io.lattice.server.backup.format;
 
 import io.lattice.proto.history.BaseHeader;
 import io.lattice.proto.history.SegmentHeader;
+import io.lattice.server.backup.objects.ObjectStore;
+import java.io.IOException;
+
 /// What the header of an object says about where its data comes from.
 ///
 /// @param group the Raft group that held the tenant
 /// @param life the life of the cluster, or empty if the writer knew none
 /// @param tenantId the tenant's id, which is empty for the original owner of its name
-import io.lattice.server.backup.objects.ObjectStore;
-import java.io.IOException;
-
 public record Provenance(String group, String life, String tenantId) {
-
     /// Reads the header of an object.
     public static Provenance of(ObjectStore store, TimelineId timeline, ObjectName name)
             throws IOException {
