@@ -63,7 +63,9 @@ public final class DocumentDraft {
 
     /// Returns whether only nodes with feature level 4 can read the documents.
     public boolean needsIdentities() {
-        return hasAccess()
+        return groups.values().stream().anyMatch(group -> !group.getId().isEmpty())
+                || nodes.values().stream().anyMatch(node -> !node.getRemovedGroup().isEmpty())
+                || hasAccess()
                 || tenants.values().stream().anyMatch(tenant -> !tenant.getId().isEmpty());
     }
 

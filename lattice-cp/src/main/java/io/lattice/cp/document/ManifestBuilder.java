@@ -125,7 +125,8 @@ final class ManifestBuilder {
         return new Manifest.Group(
                 replicas(document, Replica.Role.VOTER),
                 replicas(document, Replica.Role.LISTENER),
-                document.hasDurability() ? durability(document.getDurability()) : null);
+                document.hasDurability() ? durability(document.getDurability()) : null,
+                document.getId());
     }
 
     private static Manifest.Durability durability(GroupDocument.Durability given) {

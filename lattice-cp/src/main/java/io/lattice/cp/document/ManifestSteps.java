@@ -31,7 +31,10 @@ public final class ManifestSteps {
         after.groups()
                 .forEach((name, group) -> {
                     GroupDocument former = before.groups().get(name);
-                    if (former != null) {
+                    // A new id is that of a successor, whose predecessor's removal this node has
+                    // missed.
+                    if (former != null
+                            && (group.getId().isEmpty() || group.getId().equals(former.getId()))) {
                         step(ManifestDocuments.GROUPS + name, former, group, problems);
                     }
                 });
@@ -42,6 +45,13 @@ public final class ManifestSteps {
     /// an edit must also leave alone what creating, moving and erasing a tenant has recorded.
     public static List<Problem> problemsOfEdit(ManifestDocuments before, ManifestDocuments after) {
         List<Problem> problems = new ArrayList<>(problems(before, after));
+        after.groups()
+                .forEach((name, group) -> {
+                    GroupDocument former = before.groups().get(name);
+                    if (former != null && !group.getId().isEmpty()) {
+                        sameId(ManifestDocuments.GROUPS + name, former, group, problems);
+                    }
+                });
         after.tenants()
                 .forEach((name, tenant) -> {
                     TenantDocument former = before.tenants().get(name);
@@ -75,6 +85,7 @@ public final class ManifestSteps {
     /// a second time.
     private static void step(
             String key, GroupDocument before, GroupDocument after, List<Problem> problems) {
+        sameId(key, before, after, problems);
         Set<String> former = voters(before);
         Set<String> voters = voters(after);
         if (voters.stream().noneMatch(former::contains)) {
@@ -84,6 +95,20 @@ public final class ManifestSteps {
                             "replicas",
                             "the voters " + voters,
                             "at least one of the voters that are in force: " + former));
+        }
+    }
+
+    /// A group with another id has another log, and none of the data.
+    private static void sameId(
+            String key, GroupDocument before, GroupDocument after, List<Problem> problems) {
+        if (!after.getId().equals(before.getId())) {
+            problems.add(
+                    new Problem(
+                            key,
+                            "id",
+                            JsonDocument.quote(after.getId()),
+                            JsonDocument.quote(before.getId())
+                                    + ": that is in force, so begin with what `lattice cp show` prints"));
         }
     }
 

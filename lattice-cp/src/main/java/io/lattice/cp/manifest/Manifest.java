@@ -258,14 +258,24 @@ public record Manifest(
     /// @param voters its voting members in a fixed order; never empty
     /// @param listeners the members that replicate the data but do not vote
     /// @param durability when a write is acknowledged, or null to use each node's configuration
+    /// @param id distinguishes it from removed groups of its name; may be empty
     public record Group(
-            List<Replica> voters, List<Replica> listeners, @Nullable Durability durability) {
+            List<Replica> voters,
+            List<Replica> listeners,
+            @Nullable Durability durability,
+            String id) {
         public Group {
             voters = List.copyOf(voters);
             listeners = List.copyOf(listeners);
             if (voters.isEmpty()) {
                 throw new IllegalArgumentException("voters: found none; allowed 1 or more");
             }
+        }
+
+        /// Creates a group without an id.
+        public Group(
+                List<Replica> voters, List<Replica> listeners, @Nullable Durability durability) {
+            this(voters, listeners, durability, "");
         }
 
         /// Creates a group that has only voters.

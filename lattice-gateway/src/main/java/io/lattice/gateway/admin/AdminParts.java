@@ -6,6 +6,7 @@ import io.lattice.gateway.placement.ClusterCatalog;
 import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.gateway.placement.MoveRequests;
 import io.lattice.gateway.placement.NodeChanges;
+import io.lattice.gateway.placement.TenantCreation;
 import io.lattice.gateway.placement.TenantLifecycle;
 import io.lattice.gateway.placement.TenantListing;
 
@@ -15,6 +16,7 @@ public record AdminParts(
         GroupClient groups,
         BackupHandlers backups,
         TenantListing listing,
+        TenantCreation creation,
         TenantLifecycle tenants,
         MoveRequests moves,
         Balancer balancer,
@@ -34,6 +36,7 @@ public record AdminParts(
                 groups,
                 backups,
                 listing,
+                new TenantCreation(catalog, groups),
                 new TenantLifecycle(catalog, groups, erasures, defaultTenant),
                 moves,
                 new Balancer(listing, moves, defaultTenant),

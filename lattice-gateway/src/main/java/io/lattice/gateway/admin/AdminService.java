@@ -19,6 +19,7 @@ import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.admin.DescribeImportRequest;
+import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
 import io.lattice.proto.admin.GroupStatus;
 import io.lattice.proto.admin.ImportRequest;
@@ -29,12 +30,17 @@ import io.lattice.proto.admin.MoveTenantRequest;
 import io.lattice.proto.admin.NodeStatus;
 import io.lattice.proto.admin.PlanBalanceRequest;
 import io.lattice.proto.admin.PlanBalanceResponse;
+import io.lattice.proto.admin.RemoveGroupRequest;
+import io.lattice.proto.admin.RemoveGroupResponse;
 import io.lattice.proto.admin.RemoveNodeRequest;
 import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.admin.TenantCopies;
 import io.lattice.proto.admin.TenantName;
 import io.lattice.proto.admin.TenantStatus;
+import io.lattice.proto.admin.UpdateGroupRequest;
+import io.lattice.proto.admin.UpdateGroupResponse;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.peer.GroupsGrpc;
@@ -42,6 +48,7 @@ import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.TimeMarks;
@@ -177,32 +184,48 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void requestBackup(RequestBackupRequest request, StreamObserver<BackupMark> observer) {
-        passOn(request.getTenant(), GroupsGrpc.getRequestBackupMethod(), request, observer);
+        change(
+                observer,
+                () -> passOn(request.getTenant(), GroupsGrpc.getRequestBackupMethod(), request));
     }
 
     @Override
     public void describeImport(
             DescribeImportRequest request, StreamObserver<ImportState> observer) {
-        passOn(request.getTenant(), GroupsGrpc.getDescribeImportMethod(), request, observer);
+        String name = request.getTenant();
+        change(
+                observer,
+                () ->
+                        isMissing(name)
+                                ? ImportState.newBuilder()
+                                        .setRevision(Revision.EMPTY)
+                                        .setEmpty(true)
+                                        .build()
+                                : passOn(name, GroupsGrpc.getDescribeImportMethod(), request));
     }
 
     @Override
     public void importHistory(ImportRequest request, StreamObserver<ImportState> observer) {
-        passOn(request.getTenant(), GroupsGrpc.getImportHistoryMethod(), request, observer);
+        String name = request.getTenant();
+        change(
+                observer,
+                () -> {
+                    if (request.getStep().hasArrive() && isMissing(name)) {
+                        parts.creation().beginImport(name, request.getStep().getArrive());
+                    }
+                    return passOn(name, GroupsGrpc.getImportHistoryMethod(), request);
+                });
+    }
+
+    private boolean isMissing(String tenant) throws InterruptedException {
+        return parts.creation().isMissing(parts.directory().named(tenant));
     }
 
     /// Serves a call in the group of the tenant that it names.
-    private <Q, A> void passOn(
-            String tenant, MethodDescriptor<Q, A> method, Q request, StreamObserver<A> observer) {
-        change(
-                observer,
-                () ->
-                        parts.groups()
-                                .call(
-                                        parts.directory().named(tenant).group(),
-                                        method,
-                                        request,
-                                        TENANT_TIMEOUT));
+    private <Q, A> A passOn(String tenant, MethodDescriptor<Q, A> method, Q request)
+            throws InterruptedException {
+        return parts.groups()
+                .call(parts.directory().named(tenant).group(), method, request, TENANT_TIMEOUT);
     }
 
     /// Serves a call that changes something, unless the manifest is too old.
@@ -217,7 +240,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void createTenant(CreateTenantRequest request, StreamObserver<TenantStatus> observer) {
-        change(observer, () -> parts.tenants().create(request));
+        change(observer, () -> parts.creation().create(request));
     }
 
     @Override
@@ -249,6 +272,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
 
     @Override
+    public void listCopies(TenantName request, StreamObserver<TenantCopies> observer) {
+        Blocking.serve(observer, () -> parts.listing().copies(request.getName()));
+    }
+
+    @Override
+    public void eraseCopy(EraseCopyRequest request, StreamObserver<EraseTenantResponse> observer) {
+        change(observer, () -> parts.tenants().eraseCopy(request));
+    }
+
+    @Override
     public void moveTenant(MoveTenantRequest request, StreamObserver<TenantStatus> observer) {
         change(observer, () -> parts.moves().start(request.getName(), request.getTo()));
     }
@@ -277,11 +310,23 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void removeNode(RemoveNodeRequest request, StreamObserver<RemoveNodeResponse> observer) {
-        change(observer, () -> parts.nodes().remove(request.getId()));
+        change(observer, () -> parts.nodes().remove(request));
     }
 
     @Override
     public void createGroup(CreateGroupRequest request, StreamObserver<GroupStatus> observer) {
         change(observer, () -> parts.nodes().createGroup(request));
+    }
+
+    @Override
+    public void updateGroup(
+            UpdateGroupRequest request, StreamObserver<UpdateGroupResponse> observer) {
+        change(observer, () -> parts.nodes().updateGroup(request));
+    }
+
+    @Override
+    public void removeGroup(
+            RemoveGroupRequest request, StreamObserver<RemoveGroupResponse> observer) {
+        change(observer, () -> parts.nodes().removeGroup(request));
     }
 }

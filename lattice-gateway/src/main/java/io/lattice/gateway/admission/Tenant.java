@@ -61,7 +61,7 @@ public record Tenant(
     public Tenant routedTo(String otherGroup, long epoch, long since) {
         return new Tenant(
                 name,
-                new Route(keyspace(), epoch, since),
+                new Route(keyspace(), epoch, since, route.tenantId()),
                 leaseTtl,
                 quota,
                 service,

@@ -37,10 +37,7 @@ public final class Tenants {
                     Tenant tenant =
                             new Tenant(
                                     name,
-                                    new Route(
-                                            entry.keyspace(),
-                                            entry.routingEpoch(),
-                                            entry.stay().since()),
+                                    Route.of(entry),
                                     entry.leaseTtl(),
                                     entry.quota(),
                                     entry.service(),

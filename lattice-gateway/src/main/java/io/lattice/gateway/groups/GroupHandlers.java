@@ -46,11 +46,15 @@ public final class GroupHandlers {
 
     /// Checks that all members of a group know how to create, move and erase tenants.
     public static void requireUpgraded(String group, int featureLevel) {
-        if (featureLevel < FeatureLevel.TENANTS) {
+        requireLevel(group, featureLevel, FeatureLevel.TENANTS);
+    }
+
+    private static void requireLevel(String group, int featureLevel, int needed) {
+        if (featureLevel < needed) {
             throw Status.UNAVAILABLE
                     .withDescription(
                             "lattice: found group %s at feature level %d; allowed %d, which it reaches soon after all its members run this version"
-                                    .formatted(group, featureLevel, FeatureLevel.TENANTS))
+                                    .formatted(group, featureLevel, needed))
                     .asRuntimeException();
         }
     }
@@ -83,7 +87,11 @@ public final class GroupHandlers {
     public static Residence apply(
             String name, GroupHandle group, int keyspace, ResidenceStep step, Deadline deadline)
             throws InterruptedException {
-        requireUpgraded(name, group.featureLevel());
+        boolean identified = !step.getTenantId().isEmpty() || step.getCreate().hasArrive();
+        requireLevel(
+                name,
+                group.featureLevel(),
+                identified ? FeatureLevel.IDENTITIES : FeatureLevel.TENANTS);
         Command command = Command.newBuilder().setKeyspace(keyspace).setResidenceStep(step).build();
         return (Residence) Blocking.propose(group, command, deadline).response();
     }

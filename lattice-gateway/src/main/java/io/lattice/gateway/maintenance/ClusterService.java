@@ -2,6 +2,9 @@ package io.lattice.gateway.maintenance;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -27,6 +30,7 @@ import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -39,6 +43,9 @@ import java.util.function.Supplier;
 /// case the control plane's manifest (its declared cluster configuration) defines the members, and
 /// this service refuses membership changes.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+    /// Part of the refusal to remove or readdress a node that another group needs.
+    public static final String ONLY_FIRST_GROUP = "allowed a node that is only in the first group";
+
     private static final Status IN_MANIFEST =
             Status.FAILED_PRECONDITION.withDescription(
                     "lattice: the members are those of the control plane's manifest: change them"
@@ -50,10 +57,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final MemberHealth health;
     private final MemberChanges changes;
     private final boolean standalone;
+    private final ManifestSource manifests;
 
     /// Creates the service for one Raft group.
     ///
     /// @param gate the check that requests for the latest membership must pass
+    /// @param manifests says which other groups the members are in
     /// @param standalone whether clients may change the members; false if a control plane manages
     ///     them
     /// @param strict whether changes are allowed only while enough members respond
@@ -63,6 +72,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             GroupHandle group,
             Headers headers,
             LinearizableGate gate,
+            ManifestSource manifests,
             boolean standalone,
             boolean strict,
             Duration timeout,
@@ -73,6 +83,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         this.health = new MemberHealth(directory, strict);
         this.changes = new MemberChanges(directory, health, timeout, scheduler);
         this.standalone = standalone;
+        this.manifests = manifests;
     }
 
     @Override
@@ -127,7 +138,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         Reply<MemberRemoveResponse> reply = new Reply<>(observer);
         change(
                 reply,
-                () -> changes.make(ChangeMembers.newBuilder().setRemove(request.getID())),
+                () -> {
+                    directory.members().find(request.getID()).ifPresent(this::requireNoOtherGroup);
+                    return changes.make(ChangeMembers.newBuilder().setRemove(request.getID()));
+                },
                 members ->
                         reply.ok(
                                 MemberRemoveResponse.newBuilder()
@@ -152,16 +166,49 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     private ClusterMember updated(MemberUpdateRequest request) {
-        String address =
+        ClusterMember known =
                 directory
                         .members()
                         .find(request.getID())
-                        .map(AgreedMembers::addressOf)
                         .orElseThrow(() -> new RefusalException(Refusal.MEMBER_NOT_FOUND));
-        return ClusterMember.newBuilder()
-                .setId(request.getID())
-                .addAllPeerUrls(PeerUrls.ofMember(address, request.getPeerURLsList()))
-                .build();
+        String address = AgreedMembers.addressOf(known);
+        ClusterMember updated =
+                ClusterMember.newBuilder()
+                        .setId(request.getID())
+                        .addAllPeerUrls(PeerUrls.ofMember(address, request.getPeerURLsList()))
+                        .build();
+        if (AgreedMembers.addressesOf(updated).stream().noneMatch(address::equalsIgnoreCase)) {
+            requireNoOtherGroup(known);
+        }
+        return updated;
+    }
+
+    /// A node ends when it leaves the first group, and its other groups know it by its address.
+    private void requireNoOtherGroup(ClusterMember member) {
+        Manifest manifest = manifests.current();
+        String node = member.getNodeId();
+        List<String> others =
+                manifest.groups().entrySet().stream()
+                        .filter(group ->
+                                !group.getKey().equals(StandaloneManifest.GROUP)
+                                        && group.getValue().hasNode(node))
+                        .map(Map.Entry::getKey)
+                        .sorted()
+                        .toList();
+        // A node stays registered until the groups that it leaves have released it.
+        if (!others.isEmpty() || manifest.registeredNodes().containsKey(node)) {
+            throw Status.FAILED_PRECONDITION
+                    .withDescription(
+                            "lattice: found the node %s, which is also %s; %s: run `lattice node remove %s` first"
+                                    .formatted(
+                                            node,
+                                            others.isEmpty()
+                                                    ? "registered for other groups"
+                                                    : "in group " + String.join(" and ", others),
+                                            ONLY_FIRST_GROUP,
+                                            node))
+                    .asRuntimeException();
+        }
     }
 
     @Override

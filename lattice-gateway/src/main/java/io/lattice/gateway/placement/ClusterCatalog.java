@@ -7,13 +7,19 @@ import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.Problem;
 import io.lattice.cp.manifest.Manifest;
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
+import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.NodeState;
+import io.lattice.proto.store.Move;
+import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.keyspace.FeatureLevel;
+import io.lattice.statemachine.move.Mover;
+import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -157,7 +163,7 @@ public final class ClusterCatalog {
     /// @param lost the groups that do not count, together with their nodes that do not respond
     @Nullable String obstacleToIdentities(CatalogStore.Version seen, Set<String> lost)
             throws InterruptedException {
-        if (needsIdentities(seen.draft())) {
+        if (seen.draft().needsIdentities()) {
             return null;
         }
         Manifest manifest = seen.manifest();
@@ -189,10 +195,6 @@ public final class ClusterCatalog {
         return null;
     }
 
-    private static boolean needsIdentities(DocumentDraft documents) {
-        return documents.tenants().values().stream().anyMatch(tenant -> !tenant.getId().isEmpty());
-    }
-
     /// Makes the reachable nodes read the documents. A node that does not know a new tenant yet
     /// would take its clients for those of the default tenant.
     void announce() throws InterruptedException {
@@ -222,6 +224,72 @@ public final class ClusterCatalog {
         return Blocking.askAll(
                 new TreeSet<>(names),
                 group -> groups.describe(group, keyspaces.apply(group), SURVEY_TIMEOUT));
+    }
+
+    /// Asks all groups what they hold under a name.
+    NameSurvey survey(CatalogStore.Version seen, String name) throws InterruptedException {
+        return NameSurvey.of(
+                name,
+                survey(
+                        seen.manifest().groups().keySet(),
+                        _ -> List.of(StandaloneManifest.keyspace(name))),
+                0);
+    }
+
+    /// Does the same for an operation that needs one of the groups; see [#require].
+    NameSurvey survey(CatalogStore.Version seen, String name, String needed, String allowed)
+            throws InterruptedException {
+        GroupState state = require(needed, List.of(StandaloneManifest.keyspace(name)), allowed);
+        GroupHandlers.requireUpgraded(needed, state.getFeatureLevel());
+        NameSurvey found = survey(seen, name);
+        found.groups().putIfAbsent(needed, state.getKeyspaces(0));
+        return found;
+    }
+
+    /// Applies a step that follows from a survey to the keyspace of a name.
+    Residence step(String name, String group, ResidenceStep step) throws InterruptedException {
+        try {
+            return groups.step(group, StandaloneManifest.keyspace(name), step, CALL_TIMEOUT);
+        } catch (RefusalException e) {
+            throw Status.ABORTED
+                    .withDescription(
+                            "lattice: group %s has refused a change of the tenant %s: %s"
+                                    .formatted(group, name, e.refusal().text()))
+                    .withCause(e)
+                    .asRuntimeException();
+        }
+    }
+
+    /// Ends a move that no document asks for. A group that has gone back in time may have resumed one.
+    void endMove(NameSurvey found, String group) throws InterruptedException {
+        Move move = found.residence(group).getMove();
+        if (move.getRunning()) {
+            var _ =
+                    step(
+                            found.name(),
+                            group,
+                            Mover.cancellation(move.getEpoch(), "it is outdated"));
+        }
+    }
+
+    /// Checks that a tenant has a name or could have it. The keyspace of any other name may be somebody else's.
+    static void requireUsableName(CatalogStore.Version seen, String name) {
+        DocumentDraft tried = seen.draft();
+        tried.tenants()
+                .putIfAbsent(
+                        name,
+                        TenantDocument.newBuilder()
+                                .setGroup(tried.groupNames().getFirst())
+                                .setRoutingEpoch(1)
+                                .build());
+        var _ = validated(tried);
+    }
+
+    static StatusRuntimeException changedMeanwhile(String name) {
+        return refusal(
+                Status.ABORTED,
+                "somebody else has changed the tenant %s meanwhile: nothing was changed"
+                        .formatted(name));
     }
 
     /// Returns a tenant's document.

@@ -32,16 +32,8 @@ record ErasureBackup(
 
     /// Saves the last changes and records the erasure. Returns a warning, or an empty string.
     String end() throws InterruptedException {
-        KeyspaceState state = describe();
-        List<String> warnings = new ArrayList<>();
-        if (isBehind(state)) {
-            state = save(state);
-        }
-        if (isBehind(state)) {
-            warnings.add(
-                    "the backup ends at revision %d of %d"
-                            .formatted(state.getBackupRevision(), state.getRevision()));
-        }
+        KeyspaceState state = saved();
+        List<String> warnings = new ArrayList<>(warnings(state));
         try {
             erasures.record(tenant, state.getBackupTimeline());
         } catch (IOException e) {
@@ -50,6 +42,24 @@ record ErasureBackup(
                             .formatted(e.getMessage(), tenant));
         }
         return String.join("; ", warnings);
+    }
+
+    /// Saves the last changes of a tenant that stays. Returns a warning, or an empty string.
+    String saveLast() throws InterruptedException {
+        return String.join("; ", warnings(saved()));
+    }
+
+    private KeyspaceState saved() throws InterruptedException {
+        KeyspaceState state = describe();
+        return isBehind(state) ? save(state) : state;
+    }
+
+    private static List<String> warnings(KeyspaceState state) {
+        return isBehind(state)
+                ? List.of(
+                        "the backup ends at revision %d of %d"
+                                .formatted(state.getBackupRevision(), state.getRevision()))
+                : List.of();
     }
 
     private static boolean isBehind(KeyspaceState state) {

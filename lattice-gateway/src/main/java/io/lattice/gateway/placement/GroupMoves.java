@@ -3,6 +3,7 @@ package io.lattice.gateway.placement;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.groups.Blocking;
@@ -145,15 +146,23 @@ public final class GroupMoves implements AutoCloseable {
         }
         Manifest.Stay stay = wanted.stay();
         Keyspace state = source.group().keyspace(tenant.keyspace());
-        if (state.isResidentSince(stay.since())) {
+        Route route = Route.of(wanted);
+        Residence residence = state.residence();
+        if (route.leadsTo(state)) {
             if (!stay.moveTo().isEmpty()
                     && stay.moveEpoch() > state.residence().getSince()
                     && stay.moveEpoch() >= state.residence().getMove().getEpoch()) {
                 startIfRoom(state.id(), job(state.id(), stay.moveEpoch(), stay.moveTo())::run);
             }
-        } else if (state.isServing() && !state.isUnused() && state.residence().getSince() == 0) {
-            // A store that was restored from a backup has the data, but no record of the stay.
-            ResidenceStep.Builder adopt = ResidenceStep.newBuilder().setEpoch(stay.since());
+        } else if (residence.getState() == Residence.State.GONE
+                && residence.getSince() == stay.moveEpoch()
+                && !stay.moveTo().isEmpty()
+                && stay.moveTo().equals(residence.getMove().getTarget())) {
+            // A catalog that has gone back in time has forgotten the end of the move.
+            startIfRoom(state.id(), job(state.id(), stay.moveEpoch(), stay.moveTo())::run);
+        } else if (route.adopts(residence, !state.isUnused())) {
+            ResidenceStep.Builder adopt =
+                    ResidenceStep.newBuilder().setEpoch(stay.since()).setTenantId(wanted.id());
             adopt.getCreateBuilder().setKeepData(true);
             startIfRoom(state.id(), () -> source.apply(state.id(), adopt.build()));
         }

@@ -5,6 +5,7 @@ import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.admin.TenantStatus;
@@ -13,10 +14,10 @@ import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.peer.NodeState;
 import io.lattice.proto.store.Residence;
-import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.move.Mover;
 import io.lattice.statemachine.txn.RefusalException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /// Requests and cancels moves. A request only goes into the tenant's document, and the leader of the
@@ -51,21 +52,19 @@ public final class MoveRequests {
         }
         KeyspaceState original = describe(name, document.getGroup());
         KeyspaceState there = describe(name, target);
-        requireMovable(name, document, original);
-        if (there.getUsed() && Keyspace.isResident(there.getResidence())) {
-            throw ClusterCatalog.refusal(
-                    Status.FAILED_PRECONDITION,
-                    "found data of a former tenant %s in group %s; allowed a group without it"
-                            .formatted(name, target));
+        NameSurvey found = catalog.survey(seen, name);
+        found.groups().putAll(Map.of(document.getGroup(), original, target, there));
+        Whereabouts where = Whereabouts.of(document, found);
+        // A move would give a stale copy the highest epoch.
+        if (!where.isInPlace() || where.copyIn(target) != null) {
+            throw where.refusal();
         }
+        requireMovable(name, where.route(), original);
         requireRoom(
                 target,
                 Objects.requireNonNull(seen.manifest().groups().get(target)),
                 original.getStoredBytes());
-        long highest =
-                Math.max(
-                        Keyspace.highestEpoch(original.getResidence()),
-                        Keyspace.highestEpoch(there.getResidence()));
+        long highest = found.highestEpoch();
         ManifestDocuments changed =
                 catalog.change((draft, _) -> {
                     TenantDocument latest = ClusterCatalog.tenant(draft, name);
@@ -107,24 +106,24 @@ public final class MoveRequests {
         return state.getKeyspaces(0);
     }
 
-    private static void requireMovable(String name, TenantDocument document, KeyspaceState state) {
-        if (state.getResidence().getState() == Residence.State.ARRIVING) {
+    private static void requireMovable(String name, Route route, KeyspaceState state) {
+        if (state.getResidence().getState() == Residence.State.ARRIVING
+                || !route.leadsTo(state.getResidence())) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
                     "found the tenant %s, which is being restored or is a standby; allowed a tenant that serves clients"
                             .formatted(name));
         }
-        if (!TenantListing.isResident(document, state.getResidence())) {
-            throw ClusterCatalog.refusal(
-                    Status.FAILED_PRECONDITION,
-                    "found no record of the tenant %s in group %s; allowed a tenant that its group serves"
-                            .formatted(name, document.getGroup()));
-        }
+    }
+
+    /// Returns the free space that a node needs before it takes data of this size.
+    static long neededBytes(long storedBytes) {
+        return DISK_FACTOR * storedBytes + RESERVE_BYTES;
     }
 
     private void requireRoom(String group, Manifest.Group members, long storedBytes)
             throws InterruptedException {
-        long needed = DISK_FACTOR * storedBytes + RESERVE_BYTES;
+        long needed = neededBytes(storedBytes);
         for (NodeState node :
                 groups.greet(members.members(), false, ClusterCatalog.SURVEY_TIMEOUT).values()) {
             if (node.getFreeBytes() < needed) {

@@ -9,7 +9,12 @@ import io.lattice.proto.admin.ClusterStatus;
 import io.lattice.proto.admin.CreateGroupRequest;
 import io.lattice.proto.admin.GroupStatus;
 import io.lattice.proto.admin.NodeStatus;
+import io.lattice.proto.admin.RemoveGroupRequest;
+import io.lattice.proto.admin.RemoveGroupResponse;
+import io.lattice.proto.admin.RemoveNodeRequest;
 import io.lattice.proto.admin.RemoveNodeResponse;
+import io.lattice.proto.admin.UpdateGroupRequest;
+import io.lattice.proto.admin.UpdateGroupResponse;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.Replica;
@@ -19,12 +24,15 @@ import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Predicate;
 
-/// Adds and removes nodes, and creates groups. The leaders of the groups then change their members to
+/// Adds and removes nodes, and creates, changes and removes groups. The leaders of the groups then change their members to
 /// match the documents.
 ///
 /// The methods block, and throw [StatusRuntimeException]. Thread-safe.
@@ -114,33 +122,118 @@ public final class NodeChanges {
     }
 
     /// Takes the next step of removing a node.
-    public RemoveNodeResponse remove(String id) throws InterruptedException {
-        return new NodeRemoval(catalog, groups, id).step();
+    public RemoveNodeResponse remove(RemoveNodeRequest request) throws InterruptedException {
+        return new NodeRemoval(catalog, groups, request.getId(), request.getTo()).step();
+    }
+
+    /// Removes a group that is empty or lost.
+    public RemoveGroupResponse removeGroup(RemoveGroupRequest request) throws InterruptedException {
+        return new GroupRemoval(catalog, groups, request).run();
+    }
+
+    /// Takes the next step of giving a group other voters. The old ones leave once all new ones vote.
+    public UpdateGroupResponse updateGroup(UpdateGroupRequest request) throws InterruptedException {
+        String name = request.getName();
+        SortedSet<String> ids = distinct(request.getNodesList());
+        CatalogStore.Version read = catalog.read();
+        GroupDocument document = groupDocument(read.draft(), name);
+        List<Manifest.Replica> wanted = voters(read, ids);
+        GroupState state =
+                catalog.require(name, List.of(), "a change of a group that has a majority");
+        boolean caughtUp = state.getVotersList().containsAll(ids);
+        GroupDocument next =
+                withVoters(document, wanted, caughtUp ? List.of() : state.getVotersList());
+        if (!next.equals(document)) {
+            requireRunning(
+                    wanted, Objects.requireNonNull(read.manifest().groups().get(name))::hasNode);
+            var _ =
+                    catalog.change((draft, seen) -> {
+                        // After somebody else's change, the next step starts from theirs.
+                        if (draft.groups().replace(name, document, next)) {
+                            document.getReplicasList().stream()
+                                    .filter(node -> !next.getReplicasList().contains(node))
+                                    .forEach(node -> keepRegistered(draft, seen.manifest(), node));
+                        }
+                    });
+        }
+        boolean done = next.equals(document) && ids.equals(new TreeSet<>(state.getVotersList()));
+        return UpdateGroupResponse.newBuilder()
+                .setWaitingFor(
+                        done
+                                ? ""
+                                : (caughtUp
+                                                ? "group %s to release its former nodes"
+                                                : "the new nodes to catch up with group %s")
+                                        .formatted(name))
+                .build();
+    }
+
+    private static GroupDocument groupDocument(DocumentDraft documents, String name) {
+        ClusterCatalog.requireGroup(documents, name);
+        GroupDocument document = documents.groups().get(name);
+        if (document == null) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the group %s, whose members `etcdctl member` changes; allowed any other group"
+                            .formatted(name));
+        }
+        return document;
+    }
+
+    /// Returns a group with the wanted voters, its listeners, and the voters that are still needed.
+    private static GroupDocument withVoters(
+            GroupDocument document, List<Manifest.Replica> wanted, List<String> needed) {
+        SortedMap<String, Replica> replicas = new TreeMap<>();
+        for (Replica node : document.getReplicasList()) {
+            if (node.getRole() == Replica.Role.LISTENER || needed.contains(node.getNodeId())) {
+                replicas.put(node.getNodeId(), node);
+            }
+        }
+        wanted.forEach(node -> replicas.put(node.nodeId(), replica(node)));
+        return document.toBuilder().clearReplicas().addAllReplicas(replicas.values()).build();
+    }
+
+    /// Keeps a node that leaves its only group in the cluster.
+    static void keepRegistered(DocumentDraft draft, Manifest before, Replica node) {
+        if (groupsOf(before, node.getNodeId()).size() == 1) {
+            draft.nodes()
+                    .putIfAbsent(
+                            node.getNodeId(),
+                            NodeDocument.newBuilder()
+                                    .setRaftAddress(node.getRaftAddress())
+                                    .build());
+        }
     }
 
     /// Adds a group, unless it exists with these nodes.
     public GroupStatus createGroup(CreateGroupRequest request) throws InterruptedException {
         String name = request.getName();
-        SortedSet<String> ids = new TreeSet<>(request.getNodesList());
-        if (ids.isEmpty() || ids.size() > VOTERS_MAX || ids.size() < request.getNodesCount()) {
-            throw ClusterCatalog.refusal(
-                    Status.INVALID_ARGUMENT,
-                    "nodes: found %d, of which %d differ; allowed 1 to %d different nodes"
-                            .formatted(request.getNodesCount(), ids.size(), VOTERS_MAX));
-        }
+        SortedSet<String> ids = distinct(request.getNodesList());
         CatalogStore.Version before = catalog.read();
         if (!exists(before.manifest(), name, ids)) {
-            requireRunning(voters(before, ids));
+            requireRunning(voters(before, ids), _ -> false);
+            String id = catalog.hasIdentities(before) ? UUID.randomUUID().toString() : "";
             var _ =
                     catalog.change((draft, seen) -> {
                         if (!exists(seen.manifest(), name, ids)) {
-                            GroupDocument.Builder group = GroupDocument.newBuilder();
+                            GroupDocument.Builder group = GroupDocument.newBuilder().setId(id);
                             voters(seen, ids).forEach(node -> group.addReplicas(replica(node)));
                             draft.groups().put(name, group.build());
                         }
                     });
         }
         return GroupStatus.newBuilder().setName(name).addAllNodes(ids).build();
+    }
+
+    private static SortedSet<String> distinct(List<String> nodes) {
+        SortedSet<String> ids = new TreeSet<>(nodes);
+        if (ids.isEmpty() || ids.size() > VOTERS_MAX || ids.size() < nodes.size()) {
+            throw ClusterCatalog.refusal(
+                    Status.INVALID_ARGUMENT,
+                    "nodes: found %d, of which %d differ; allowed 1 to %d different nodes"
+                            .formatted(nodes.size(), ids.size(), VOTERS_MAX));
+        }
+        return ids;
     }
 
     private static boolean exists(Manifest manifest, String name, SortedSet<String> ids) {
@@ -175,8 +268,11 @@ public final class NodeChanges {
         return node;
     }
 
-    /// A group is founded only by all its voters together.
-    private void requireRunning(List<Manifest.Replica> nodes) throws InterruptedException {
+    /// A group is founded only by all its voters together, and a change must not cost it its majority.
+    ///
+    /// @param isMember tests whether a node has the group already
+    private void requireRunning(List<Manifest.Replica> nodes, Predicate<String> isMember)
+            throws InterruptedException {
         Map<String, NodeState> states = greet(nodes);
         for (Manifest.Replica node : nodes) {
             NodeState state = states.get(node.nodeId());
@@ -186,7 +282,7 @@ public final class NodeChanges {
                         "found no response from node %s at %s; allowed nodes that are running"
                                 .formatted(node.nodeId(), node.raftAddress()));
             }
-            if (state.getFreeGroups() <= 0) {
+            if (state.getFreeGroups() <= 0 && !isMember.test(node.nodeId())) {
                 throw ClusterCatalog.refusal(
                         Status.FAILED_PRECONDITION,
                         "found node %s at its limits.groups_max; allowed nodes below that limit"

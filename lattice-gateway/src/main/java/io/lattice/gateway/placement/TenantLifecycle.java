@@ -3,36 +3,28 @@ package io.lattice.gateway.placement;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
-import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
-import io.lattice.gateway.groups.GroupHandlers;
-import io.lattice.proto.admin.CreateTenantRequest;
+import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
+import io.lattice.proto.admin.TenantCopy;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.manifest.TenantDocument;
-import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
-import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.SortedSet;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/// Creates, changes and erases tenants. The document is written first when a tenant is created, and
-/// deleted last when it is erased. An interrupted operation therefore leaves a document, and the
+/// Changes and erases tenants. The document is deleted last, so an interrupted erasure leaves one, and the
 /// same call completes it.
 ///
 /// The methods block, and throw [StatusRuntimeException]. Thread-safe.
@@ -56,195 +48,6 @@ public final class TenantLifecycle {
         this.listing = new TenantListing(catalog);
         this.erasures = erasures;
         this.defaultTenant = defaultTenant;
-    }
-
-    /// Creates a tenant, or completes its creation.
-    public TenantStatus create(CreateTenantRequest request) throws InterruptedException {
-        String name = request.getName();
-        CatalogStore.Version read = catalog.read();
-        DocumentDraft documents = read.draft();
-        TenantDocument settings =
-                TenantSettings.apply(
-                        TenantDocument.getDefaultInstance(), request.getSettings(), List.of());
-        TenantDocument known = documents.tenants().get(name);
-        if (known != null) {
-            return complete(request, known, documents.groupNames());
-        }
-        if (!request.getGroup().isEmpty()) {
-            ClusterCatalog.requireGroup(documents, request.getGroup());
-        }
-        int keyspace = StandaloneManifest.keyspace(name);
-        Map<String, GroupState> states =
-                catalog.survey(documents.groupNames(), _ -> List.of(keyspace));
-        if (states.values().stream().anyMatch(TenantLifecycle::hasData)) {
-            // The data may be another tenant's, if the name is invalid or maps to the same
-            // keyspace.
-            DocumentDraft tried = read.draft();
-            tried.tenants()
-                    .put(
-                            name,
-                            settings.toBuilder()
-                                    .setGroup(documents.groupNames().getFirst())
-                                    .build());
-            var _ = ClusterCatalog.validated(tried);
-        }
-        String group = place(request, documents, states);
-        GroupState state =
-                states.containsKey(group)
-                        ? states.get(group)
-                        : groups.describe(group, List.of(keyspace), ClusterCatalog.CALL_TIMEOUT);
-        GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
-        if (hasData(state) && !request.getKeepData()) {
-            throw dataFound(name, group);
-        }
-        long highest = Keyspace.highestEpoch(state.getKeyspaces(0).getResidence());
-        Set<TenantDocument> proposed = new HashSet<>();
-        ManifestDocuments stored =
-                catalog.store((draft, seen) -> {
-                    TenantDocument found = draft.tenants().get(name);
-                    if (found == null) {
-                        // The revision exceeds the epochs of all earlier tenants of this name, also
-                        // in groups that have not responded.
-                        long epoch = Math.max(seen.revision(), highest) + 1;
-                        TenantDocument document =
-                                settings.toBuilder()
-                                        .setGroup(group)
-                                        .setRoutingEpoch(epoch)
-                                        .setSince(epoch)
-                                        .build();
-                        draft.tenants().put(name, document);
-                        proposed.add(document);
-                    } else if (!proposed.contains(found)) {
-                        // Otherwise only the response to this call's own write was lost.
-                        throw inUse(name);
-                    }
-                });
-        return open(request, Objects.requireNonNull(stored.tenants().get(name)));
-    }
-
-    /// Chooses the group of a new tenant.
-    private static String place(
-            CreateTenantRequest request, DocumentDraft documents, Map<String, GroupState> states) {
-        String wanted = request.getGroup();
-        for (Map.Entry<String, GroupState> group : states.entrySet()) {
-            if (hasData(group.getValue())) {
-                if (request.getKeepData() && (wanted.isEmpty() || wanted.equals(group.getKey()))) {
-                    return group.getKey();
-                }
-                throw dataFound(request.getName(), group.getKey());
-            }
-        }
-        if (!wanted.isEmpty()) {
-            return wanted;
-        }
-        Map<String, Long> counts =
-                documents.tenants().values().stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        TenantDocument::getGroup, Collectors.counting()));
-        return states.entrySet().stream()
-                .filter(group -> group.getValue().getFeatureLevel() >= FeatureLevel.TENANTS)
-                .min(
-                        Comparator.comparingLong(group ->
-                                BalancePlan.weight(
-                                        group.getValue().getStoredBytes(),
-                                        counts.getOrDefault(group.getKey(), 0L))))
-                .map(Map.Entry::getKey)
-                // The caller asks that group again, and reports why it cannot take the tenant.
-                .orElse(documents.groupNames().getFirst());
-    }
-
-    /// Returns whether a group holds a former tenant's data in the keyspace that it was asked about.
-    private static boolean hasData(GroupState group) {
-        KeyspaceState left = group.getKeyspaces(0);
-        return left.getUsed() && Keyspace.isResident(left.getResidence());
-    }
-
-    private static StatusRuntimeException dataFound(String name, String group) {
-        return ClusterCatalog.refusal(
-                Status.FAILED_PRECONDITION,
-                "found data of a tenant %s in group %s; allowed another name, or --keep-data to take that data over in its group"
-                        .formatted(ClusterCatalog.quote(name), group));
-    }
-
-    /// Completes the creation of a tenant that has a document, if its group has no record of it.
-    private TenantStatus complete(
-            CreateTenantRequest request, TenantDocument known, Set<String> groupNames)
-            throws InterruptedException {
-        String name = request.getName();
-        if (known.getSince() == 0
-                || known.getErasing()
-                || !known.getMoveTo().isEmpty()
-                || listing.show(name, known).getState() != TenantStatus.State.MISSING) {
-            throw inUse(name);
-        }
-        Map<String, GroupState> states =
-                catalog.survey(groupNames, _ -> List.of(StandaloneManifest.keyspace(name)));
-        for (Map.Entry<String, GroupState> group : states.entrySet()) {
-            if (hasData(group.getValue()) && !group.getKey().equals(known.getGroup())) {
-                return relocate(request, known, group.getKey(), group.getValue());
-            }
-        }
-        TenantStatus status = open(request, known);
-        DocumentDraft wanted = catalog.read().draft();
-        wanted.tenants().put(name, TenantSettings.apply(known, request.getSettings(), List.of()));
-        if (!known.equals(ClusterCatalog.validated(wanted).tenants().get(name))
-                || !(request.getGroup().isEmpty() || request.getGroup().equals(known.getGroup()))) {
-            throw inUse(name);
-        }
-        return status;
-    }
-
-    /// Points a document to the group that has the tenant's data. They differ if a restore has taken
-    /// the catalog from before a move, and the tenant from after it, or the other way round.
-    private TenantStatus relocate(
-            CreateTenantRequest request, TenantDocument known, String group, GroupState state)
-            throws InterruptedException {
-        String name = request.getName();
-        if (!request.getKeepData()) {
-            throw dataFound(name, group);
-        }
-        long highest = Keyspace.highestEpoch(state.getKeyspaces(0).getResidence());
-        long epoch = nextEpoch(known, highest);
-        TenantDocument moved =
-                known.toBuilder().setGroup(group).setRoutingEpoch(epoch).setSince(epoch).build();
-        var _ =
-                catalog.store((draft, _) -> {
-                    if (!draft.tenants().replace(name, known, moved)
-                            && !moved.equals(draft.tenants().get(name))) {
-                        throw inUse(name);
-                    }
-                });
-        return open(request, moved);
-    }
-
-    private TenantStatus open(CreateTenantRequest request, TenantDocument document)
-            throws InterruptedException {
-        ResidenceStep.Builder create = ResidenceStep.newBuilder().setEpoch(document.getSince());
-        create.getCreateBuilder().setKeepData(request.getKeepData());
-        try {
-            Residence residence;
-            do {
-                residence = step(request.getName(), document.getGroup(), create.build());
-            } while (!Keyspace.isResident(residence));
-        } catch (RefusalException e) {
-            throw inUse(request.getName()).getStatus().withCause(e).asRuntimeException();
-        }
-        catalog.announce();
-        return listing.show(request.getName(), document);
-    }
-
-    private Residence step(String name, String group, ResidenceStep step)
-            throws InterruptedException {
-        return groups.step(
-                group, StandaloneManifest.keyspace(name), step, ClusterCatalog.CALL_TIMEOUT);
-    }
-
-    private static StatusRuntimeException inUse(String name) {
-        return ClusterCatalog.refusal(
-                Status.ALREADY_EXISTS,
-                "found the name %s, which a tenant has; allowed a name that is not in use"
-                        .formatted(ClusterCatalog.quote(name)));
     }
 
     /// Changes a tenant's settings.
@@ -287,58 +90,162 @@ public final class TenantLifecycle {
         }
     }
 
-    /// Erases a suspended tenant, or works on that for a few seconds.
+    /// Erases a suspended tenant, or the data of a name that has no document. It works on that for a few
+    /// seconds at most. Repeating a finished erasure succeeds.
     public EraseTenantResponse erase(String name, String caller) throws InterruptedException {
         requireDispensable(name, caller);
-        TenantDocument document = beginErasing(name);
+        CatalogStore.Version read = catalog.read();
+        TenantDocument known = read.draft().tenants().get(name);
+        NameSurvey found =
+                known == null
+                        ? catalog.survey(read, name)
+                        : catalog.survey(read, name, known.getGroup(), ErasureBackup.ALLOWED);
+        if (known == null && found.copies().isEmpty() && found.wasUsed()) {
+            return EraseTenantResponse.newBuilder()
+                    .setDone(true)
+                    .addAllUncheckedGroups(unchecked(read, found))
+                    .build();
+        }
+        TenantDocument document =
+                known == null && !found.copies().isEmpty()
+                        ? claimOwnerless(found)
+                        : beginErasing(ClusterCatalog.tenant(read.draft(), name), found);
         ErasureBackup backup =
                 new ErasureBackup(catalog, groups, erasures, name, document.getGroup());
         EraseTenantResponse.Builder response =
                 EraseTenantResponse.newBuilder().setBackupWarning(backup.end());
-        ResidenceStep.Builder erase =
-                ResidenceStep.newBuilder().setEpoch(document.getRoutingEpoch());
-        erase.getEraseBuilder().setServed(true);
         Deadline end = Blocking.deadline(ERASE_TIME);
-        while (step(name, document.getGroup(), erase.build()).getLeftovers()) {
-            if (end.isExpired()) {
+        for (Map.Entry<String, KeyspaceState> group : found.groups().entrySet()) {
+            // Other groups may have stale copies, or those of failed moves.
+            boolean holds =
+                    group.getKey().equals(document.getGroup())
+                            || group.getValue().getUsed()
+                            || group.getValue().getResidence().getState()
+                                    == Residence.State.INCOMING;
+            if (holds && !eraseIn(found, group.getKey(), document.getRoutingEpoch(), end)) {
                 return response.build();
             }
         }
-        erase.getEraseBuilder().setServed(false);
-        List<String> unchecked = eraseCopies(name, erase.build());
         var _ = catalog.change((draft, _) -> draft.tenants().remove(name, document));
-        return response.setDone(true).addAllUncheckedGroups(unchecked).build();
+        return response.setDone(true).addAllUncheckedGroups(unchecked(read, found)).build();
+    }
+
+    private static List<String> unchecked(CatalogStore.Version read, NameSurvey found) {
+        return read.draft().groupNames().stream()
+                .filter(group -> !found.groups().containsKey(group))
+                .toList();
+    }
+
+    /// Erases a keyspace, and returns whether that was finished in time. The group's leader erases the rest.
+    private boolean eraseIn(NameSurvey found, String group, long epoch, Deadline end)
+            throws InterruptedException {
+        catalog.endMove(found, group);
+        ResidenceStep.Builder erase = ResidenceStep.newBuilder().setEpoch(epoch);
+        erase.getEraseBuilder().setServed(true);
+        while (catalog.step(found.name(), group, erase.build()).getLeftovers()) {
+            if (end.isExpired()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// Marks the document, so that nobody resumes or moves a tenant that is partly erased.
-    private TenantDocument beginErasing(String name) throws InterruptedException {
-        TenantDocument seen = ClusterCatalog.tenant(catalog.read().draft(), name);
-        if (seen.getErasing()) {
-            return seen;
-        }
+    private TenantDocument beginErasing(TenantDocument seen, NameSurvey found)
+            throws InterruptedException {
+        String name = found.name();
         requireUnused(name, seen);
-        GroupState state =
-                catalog.require(
-                        seen.getGroup(),
-                        List.of(StandaloneManifest.keyspace(name)),
-                        ErasureBackup.ALLOWED);
-        GroupHandlers.requireUpgraded(seen.getGroup(), state.getFeatureLevel());
-        long highest = Keyspace.highestEpoch(state.getKeyspaces(0).getResidence());
-        ManifestDocuments changed =
+        Whereabouts where = Whereabouts.of(seen, found);
+        if (!where.foreign().isEmpty()) {
+            throw where.refusal();
+        }
+        // The group with the newest copy knows the timeline that the backup has to end.
+        TenantCopy newest = where.newest();
+        long epoch = nextEpoch(seen, found.highestEpoch());
+        TenantDocument marked =
+                seen.getErasing() && seen.getRoutingEpoch() >= found.highestEpoch()
+                        ? seen
+                        : (newest == null || newest.getGroup().equals(seen.getGroup())
+                                        ? seen.toBuilder().setRoutingEpoch(epoch)
+                                        : TenantCreation.placed(seen, newest.getGroup(), epoch))
+                                .setErasing(true)
+                                .build();
+        return mark(name, seen, marked);
+    }
+
+    /// Gives data without a document one that is being erased.
+    private TenantDocument claimOwnerless(NameSurvey found) throws InterruptedException {
+        List<TenantCopy> copies = found.copies();
+        TenantCopy newest = Collections.max(copies, Comparator.comparingLong(TenantCopy::getSince));
+        if (copies.stream().anyMatch(copy -> !copy.getTenantId().equals(newest.getTenantId()))) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found data of different owners %s; allowed --data-in with one of these groups"
+                            .formatted(NameSurvey.describe(copies)));
+        }
+        return mark(
+                found.name(),
+                null,
+                TenantDocument.newBuilder()
+                        .setId(newest.getTenantId())
+                        .setGroup(newest.getGroup())
+                        .setSince(newest.getSince())
+                        .setRoutingEpoch(found.highestEpoch() + 1)
+                        .setActive(false)
+                        .setErasing(true)
+                        .build());
+    }
+
+    /// Replaces a document, unless it has changed since the groups were asked.
+    private TenantDocument mark(String name, @Nullable TenantDocument seen, TenantDocument marked)
+            throws InterruptedException {
+        var _ =
                 catalog.change((draft, _) -> {
-                    TenantDocument document = ClusterCatalog.tenant(draft, name);
-                    if (!document.getErasing()) {
-                        requireUnused(name, document);
-                        draft.tenants()
-                                .put(
-                                        name,
-                                        document.toBuilder()
-                                                .setErasing(true)
-                                                .setRoutingEpoch(nextEpoch(document, highest))
-                                                .build());
+                    TenantDocument latest = draft.tenants().put(name, marked);
+                    if (!Objects.equals(latest, seen) && !marked.equals(latest)) {
+                        throw ClusterCatalog.changedMeanwhile(name);
                     }
                 });
-        return Objects.requireNonNull(changed.tenants().get(name));
+        return marked;
+    }
+
+    /// Erases the data that one group holds under a name, and leaves the document alone. A tenant has to
+    /// be suspended before it loses the copy that it may be served from.
+    public EraseTenantResponse eraseCopy(EraseCopyRequest request) throws InterruptedException {
+        String name = request.getName();
+        String group = request.getCopy().getGroup();
+        CatalogStore.Version read = catalog.read();
+        ClusterCatalog.requireGroup(read.draft(), group);
+        ClusterCatalog.requireUsableName(read, name);
+        TenantDocument known = read.draft().tenants().get(name);
+        NameSurvey found = catalog.survey(read, name, group, ErasureBackup.ALLOWED);
+        Residence residence = found.residence(group);
+        EraseTenantResponse.Builder response = EraseTenantResponse.newBuilder();
+        if (residence.getState() == Residence.State.GONE) {
+            return response.setDone(true).build();
+        }
+        if (residence.getSince() != request.getCopy().getSince()
+                || !residence.getTenantId().equals(request.getCopy().getTenantId())) {
+            throw ClusterCatalog.changedMeanwhile(name);
+        }
+        if (known != null && known.getId().equals(residence.getTenantId())) {
+            requireNotMoving(name, known);
+            if (group.equals(known.getGroup()) || !Whereabouts.of(known, found).isInPlace()) {
+                requireUnused(name, known);
+                response.setBackupWarning(
+                        new ErasureBackup(catalog, groups, erasures, name, group).saveLast());
+            }
+        }
+        if (!Objects.equals(known, catalog.read().draft().tenants().get(name))) {
+            throw ClusterCatalog.changedMeanwhile(name);
+        }
+        var _ =
+                eraseIn(
+                        found,
+                        group,
+                        Keyspace.highestEpoch(residence) + 1,
+                        Blocking.deadline(ERASE_TIME));
+        return response.setDone(true).build();
     }
 
     /// Returns an epoch above those of a document and above another one.
@@ -353,26 +260,15 @@ public final class TenantLifecycle {
                     "found the tenant %s in use; allowed a tenant that `lattice tenant suspend` has suspended"
                             .formatted(name));
         }
+        requireNotMoving(name, document);
+    }
+
+    private static void requireNotMoving(String name, TenantDocument document) {
         if (!document.getMoveTo().isEmpty()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
                     "found the tenant %s moving to %s; allowed a tenant whose move has ended or was cancelled"
                             .formatted(name, document.getMoveTo()));
         }
-    }
-
-    /// Starts to erase the copies that failed moves have left. The groups' leaders erase the rest.
-    /// Returns the groups that have not responded.
-    private List<String> eraseCopies(String name, ResidenceStep erase) throws InterruptedException {
-        SortedSet<String> all = catalog.read().draft().groupNames();
-        Map<String, GroupState> states =
-                catalog.survey(all, _ -> List.of(StandaloneManifest.keyspace(name)));
-        for (Map.Entry<String, GroupState> group : states.entrySet()) {
-            Residence residence = group.getValue().getKeyspaces(0).getResidence();
-            if (residence.getState() == Residence.State.INCOMING) {
-                var _ = step(name, group.getKey(), erase);
-            }
-        }
-        return all.stream().filter(group -> !states.containsKey(group)).toList();
     }
 }

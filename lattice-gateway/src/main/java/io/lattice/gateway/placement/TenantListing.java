@@ -1,21 +1,21 @@
 package io.lattice.gateway.placement;
 
 import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.admission.Route;
+import io.lattice.proto.admin.TenantCopies;
+import io.lattice.proto.admin.TenantProblem;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
-import io.lattice.statemachine.keyspace.Keyspace;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Describes tenants by their documents and by what their groups have of them. The methods block,
 /// and throw [StatusRuntimeException].
@@ -37,33 +37,72 @@ public final class TenantListing {
 
     Survey survey() throws InterruptedException {
         DocumentDraft documents = catalog.read().draft();
-        Map<String, List<Integer>> keyspaces = new HashMap<>();
-        documents.groupNames().forEach(group -> keyspaces.put(group, new ArrayList<>()));
-        documents
-                .tenants()
-                .forEach((name, document) ->
-                        Objects.requireNonNull(keyspaces.get(document.getGroup()))
-                                .add(StandaloneManifest.keyspace(name)));
-        Map<String, GroupState> groups =
-                catalog.survey(
-                        keyspaces.keySet(), group -> keyspaces.getOrDefault(group, List.of()));
-        Map<String, Iterator<KeyspaceState>> states = new HashMap<>();
-        groups.forEach((name, group) -> states.put(name, group.getKeyspacesList().iterator()));
+        List<String> names = List.copyOf(documents.tenants().keySet());
+        List<Integer> keyspaces = names.stream().map(StandaloneManifest::keyspace).toList();
+        Map<String, GroupState> groups = catalog.survey(documents.groupNames(), _ -> keyspaces);
         List<TenantStatus> tenants = new ArrayList<>();
-        documents
-                .tenants()
-                .forEach((name, document) -> {
-                    Iterator<KeyspaceState> next = states.get(document.getGroup());
-                    tenants.add(status(name, document, next == null ? null : next.next()).build());
-                });
+        for (int i = 0; i < names.size(); i++) {
+            tenants.add(
+                    status(
+                                    ClusterCatalog.tenant(documents, names.get(i)),
+                                    NameSurvey.of(names.get(i), groups, i))
+                            .build());
+        }
         return new Survey(tenants, groups, documents.groupNames());
+    }
+
+    /// Returns the problems of a manifest's tenants. It does not need the catalog's group.
+    ///
+    /// @param asked the groups that are known to respond
+    public List<TenantProblem> problems(Manifest manifest, Set<String> asked)
+            throws InterruptedException {
+        List<String> names = manifest.tenants().keySet().stream().sorted().toList();
+        List<Integer> keyspaces = names.stream().map(StandaloneManifest::keyspace).toList();
+        Map<String, GroupState> groups = catalog.survey(asked, _ -> keyspaces);
+        List<TenantProblem> problems = new ArrayList<>();
+        for (int i = 0; i < names.size(); i++) {
+            Manifest.Tenant tenant = Objects.requireNonNull(manifest.tenants().get(names.get(i)));
+            Whereabouts where =
+                    new Whereabouts(
+                            tenant.group(),
+                            Route.of(tenant),
+                            NameSurvey.of(names.get(i), groups, i));
+            TenantProblem problem = where.problem();
+            // A suspended tenant without data may be in the middle of its erasure.
+            if (problem != null
+                    && tenant.stay().moveTo().isEmpty()
+                    && (tenant.service().active() || !where.copies().isEmpty())) {
+                problems.add(problem);
+            }
+        }
+        return problems;
+    }
+
+    /// Lists the data under a name, which need not have a document.
+    public TenantCopies copies(String name) throws InterruptedException {
+        CatalogStore.Version read = catalog.read();
+        ClusterCatalog.requireUsableName(read, name);
+        TenantDocument document = read.draft().tenants().get(name);
+        NameSurvey found = catalog.survey(read, name);
+        TenantCopies.Builder copies =
+                TenantCopies.newBuilder().addAllCheckedGroups(found.groups().keySet());
+        return (document == null
+                        ? copies.addAllCopies(found.copies())
+                        : copies.setDocument(document)
+                                .addAllCopies(Whereabouts.of(document, found).copies()))
+                .build();
     }
 
     /// Describes one tenant, with the progress of its move.
     public TenantStatus show(String name) throws InterruptedException {
-        return show(name, ClusterCatalog.tenant(catalog.read().draft(), name));
+        CatalogStore.Version read = catalog.read();
+        TenantDocument document = ClusterCatalog.tenant(read.draft(), name);
+        return document.getMoveTo().isEmpty()
+                ? status(document, catalog.survey(read, name)).build()
+                : show(name, document);
     }
 
+    /// Does the same, but asks only the groups that the document names.
     TenantStatus show(String name, TenantDocument document) throws InterruptedException {
         String target = document.getMoveTo();
         Map<String, GroupState> groups =
@@ -72,10 +111,9 @@ public final class TenantListing {
                                 ? List.of(document.getGroup())
                                 : List.of(document.getGroup(), target),
                         _ -> List.of(StandaloneManifest.keyspace(name)));
-        GroupState own = groups.get(document.getGroup());
+
         GroupState copy = groups.get(target);
-        TenantStatus.Builder status =
-                status(name, document, own == null ? null : own.getKeyspaces(0));
+        TenantStatus.Builder status = status(document, NameSurvey.of(name, groups, 0));
         if (copy != null
                 && copy.getKeyspaces(0).getResidence().getSince() == document.getMoveEpoch()) {
             status.setCopiedBytes(copy.getKeyspaces(0).getStoredBytes());
@@ -83,29 +121,43 @@ public final class TenantListing {
         return status.build();
     }
 
-    private static TenantStatus.Builder status(
-            String name, TenantDocument document, @Nullable KeyspaceState state) {
-        TenantStatus.Builder status = TenantStatus.newBuilder().setName(name).setDocument(document);
-        return state == null
-                ? status
-                : status.setState(state(document, state))
-                        .setRevision(state.getRevision())
-                        .setStoredBytes(state.getStoredBytes())
-                        .setLeases(state.getLeases());
+    private static TenantStatus.Builder status(TenantDocument document, NameSurvey found) {
+        Whereabouts where = Whereabouts.of(document, found);
+        TenantStatus.Builder status =
+                TenantStatus.newBuilder()
+                        .setName(found.name())
+                        .setDocument(document)
+                        .addAllCopies(where.copies());
+        KeyspaceState state = found.groups().get(document.getGroup());
+        if (state == null) {
+            return status;
+        }
+        TenantProblem problem = where.problem();
+        if (problem != null
+                && document.getMoveTo().isEmpty()
+                && !(document.getErasing() && where.foreign().isEmpty())) {
+            status.setProblem(problem);
+        }
+        return status.setState(state(document, where))
+                .setRevision(state.getRevision())
+                .setStoredBytes(state.getStoredBytes())
+                .setLeases(state.getLeases());
     }
 
-    private static TenantStatus.State state(TenantDocument document, KeyspaceState state) {
-        Residence residence = state.getResidence();
-        if (document.getErasing()) {
+    private static TenantStatus.State state(TenantDocument document, Whereabouts where) {
+        Residence residence = where.found().residence(document.getGroup());
+        if (document.getErasing() && where.foreign().isEmpty()) {
             return TenantStatus.State.ERASING;
         }
         if (!document.getMoveTo().isEmpty()) {
             return TenantStatus.State.MOVING;
         }
-        if (!isResident(document, residence)) {
+        if (!where.isInPlace()) {
+            return TenantStatus.State.MISSING;
+        }
+        if (!where.route().leadsTo(residence)) {
             // The group's leader adopts a restored keyspace shortly after its start.
-            boolean restored = state.getUsed() && residence.equals(Residence.getDefaultInstance());
-            return restored ? TenantStatus.State.RESTORING : TenantStatus.State.MISSING;
+            return TenantStatus.State.RESTORING;
         }
         if (!TenantSettings.isActive(document)) {
             return TenantStatus.State.SUSPENDED;
@@ -113,10 +165,5 @@ public final class TenantListing {
         return residence.getState() == Residence.State.ARRIVING
                 ? TenantStatus.State.RESTORING
                 : TenantStatus.State.SERVING;
-    }
-
-    /// Returns whether a group's residence is that of the tenant that a document describes.
-    static boolean isResident(TenantDocument document, Residence residence) {
-        return Keyspace.isResident(residence) && residence.getSince() >= document.getSince();
     }
 }

@@ -116,6 +116,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
                         .setGroup(tenant.group())
                         .setRoutingEpoch(tenant.route().epoch())
                         .setSince(tenant.route().since())
+                        .setTenantId(tenant.route().tenantId())
                         .setJson(Boolean.TRUE.equals(call.getAttributes().get(CallHeaders.JSON)));
         String commonName = call.getAttributes().get(ClientName.COMMON);
         if (commonName != null) {

@@ -97,7 +97,10 @@ public final class RelayService implements BindableService {
             Tenant known = tenants.get().named(client.getTenant());
             ServerMethodDefinition<?, ?> method =
                     services == null ? null : services.methods().get(client.getMethod());
-            if (services == null || known == null || method == null) {
+            if (services == null
+                    || known == null
+                    || method == null
+                    || !known.route().tenantId().equals(client.getTenantId())) {
                 wire.close(Status.UNIMPLEMENTED, new Metadata());
                 return null;
             }

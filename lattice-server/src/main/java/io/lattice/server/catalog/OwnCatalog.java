@@ -86,10 +86,14 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     }
 
     /// Waits until the catalog lists a node that is not in the first group. A node that was listed
-    /// before does not wait, because it may have groups that need it.
+    /// before does not wait, because it may have groups that need it. It asks once, so that it does not
+    /// open a group that was removed while it was away.
     public void awaitListed(String raftAddress) throws InterruptedException {
-        if (manifest.isSaving() && manifest.current().nodes().containsKey(nodeId)) {
-            return;
+        if (manifest.isSaving()) {
+            var _ = tryRead();
+            if (manifest.current().nodes().containsKey(nodeId)) {
+                return;
+            }
         }
         long remindedNanos = System.nanoTime() - REMINDER.toNanos();
         while (true) {

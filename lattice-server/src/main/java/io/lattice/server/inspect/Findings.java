@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.admin.TenantProblem;
 import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.console.Finding;
 import io.lattice.proto.console.NodeView;
@@ -20,6 +21,7 @@ import io.lattice.statemachine.txn.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -66,6 +68,7 @@ final class Findings {
         List<NodeReport> reports = Nodes.values(answers);
         found.checkBackupTargets(reports);
         found.checkImports(reports);
+        found.checkTenantData(reports);
         found.checkVersions();
         return found.findings.stream()
                 .distinct()
@@ -258,12 +261,7 @@ final class Findings {
                         "It may be catching up. If this lasts, check that it reaches the other nodes' Raft ports.");
             }
         }
-        for (String tenant : report.getMissingTenantsList()) {
-            problem(
-                    "Tenant %s is not in its group, and serves no clients.".formatted(tenant),
-                    "Its creation was interrupted, a restore has left it out, or its group has lost its data. `lattice tenant create %s` creates it again. If it had data, restore that into it."
-                            .formatted(tenant));
-        }
+
         String state = report.getManifestState();
         if (state.equals(CacheState.STALE.toString())
                 || state.equals(CacheState.EXPIRED.toString())) {
@@ -281,6 +279,29 @@ final class Findings {
                     "Node %s has refused the control plane's manifest, and uses an earlier one."
                             .formatted(node),
                     "Its log names the errors.");
+        }
+    }
+
+    /// Only an administrator gets the problems, which compare all groups.
+    private void checkTenantData(List<NodeReport> reports) {
+        Set<String> named = new HashSet<>();
+        for (NodeReport report : reports) {
+            for (TenantProblem found : report.getTenantProblemsList()) {
+                if (named.add(found.getTenant())) {
+                    problem(found.getText(), found.getAdvice());
+                }
+            }
+        }
+        for (NodeReport report : reports) {
+            for (String tenant : report.getMissingTenantsList()) {
+                if (named.add(tenant)) {
+                    problem(
+                            "Tenant %s is not in its group, and serves no clients."
+                                    .formatted(tenant),
+                            "`lattice tenant show %s` tells an administrator what to do."
+                                    .formatted(tenant));
+                }
+            }
         }
     }
 

@@ -15,6 +15,7 @@ import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.placement.ClusterCatalog;
 import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.gateway.placement.GroupMoves;
+import io.lattice.gateway.placement.StaleCopies;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.NodeState;
@@ -59,6 +60,7 @@ final class ClusterAccess implements AutoCloseable {
     private final @Nullable OwnCatalog own;
     private final ClusterCatalog catalog;
     private final AdminParts parts;
+    private final StaleCopies staleCopies;
     private final Thread balancing =
             Thread.ofVirtual().name("lattice-balance").unstarted(this::balance);
 
@@ -105,6 +107,7 @@ final class ClusterAccess implements AutoCloseable {
                 new ClusterCatalog(
                         own != null ? own : Objects.requireNonNull(manifests.controlPlane()),
                         client);
+        this.staleCopies = new StaleCopies(catalog, manifests.source(), tenants);
         TenantDirectory directory =
                 new TenantDirectory(tenants, this::served, () -> copy != null && copy.hasCatalog());
         this.parts =
@@ -190,6 +193,8 @@ final class ClusterAccess implements AutoCloseable {
     void start() throws IOException, InterruptedException {
         if (own != null) {
             own.start();
+            tenants.refresh();
+            staleCopies.start();
         }
         lifeKeeper.start();
         if (config.admin().balances()) {
@@ -242,6 +247,7 @@ final class ClusterAccess implements AutoCloseable {
     @Override
     public void close() {
         balancing.interrupt();
+        staleCopies.close();
         lifeKeeper.close();
         if (own != null) {
             own.close();

@@ -52,6 +52,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -162,27 +163,29 @@ final class HostedGroup {
                         node.scheduler(),
                         e -> node.fatal().accept("the ticker of the leases failed", e));
 
+        // One owner's policies must not compact or limit another owner's data.
+        Supplier<List<Tenant>> residents =
+                () ->
+                        node.tenants().get().of(name).stream()
+                                .filter(tenant ->
+                                        tenant.route()
+                                                .tenantId()
+                                                .equals(
+                                                        raft.keyspace(tenant.keyspace())
+                                                                .residence()
+                                                                .getTenantId()))
+                                .toList();
         this.spaceKeeper =
-                new SpaceKeeper(
-                        raft,
-                        new SpaceReclaimer(raft),
-                        () -> node.tenants().get().of(name),
-                        headers::memberId);
-        AutoCompactor autoCompactor =
-                new AutoCompactor(raft, () -> node.tenants().get().of(name), System::nanoTime);
+                new SpaceKeeper(raft, new SpaceReclaimer(raft), residents, headers::memberId);
+        AutoCompactor autoCompactor = new AutoCompactor(raft, residents, System::nanoTime);
         HoldKeeper holdKeeper =
-                new HoldKeeper(
-                        raft,
-                        () -> node.tenants().get().of(name),
-                        spaceKeeper,
-                        config.backup().holdMax());
-        SetbackRecorder setbackRecorder =
-                new SetbackRecorder(raft, () -> node.tenants().get().of(name));
+                new HoldKeeper(raft, residents, spaceKeeper, config.backup().holdMax());
+        SetbackRecorder setbackRecorder = new SetbackRecorder(raft, residents);
         this.corruptionCheck =
                 new CorruptionCheck(
                         name,
                         raft,
-                        () -> node.tenants().get().of(name),
+                        residents,
                         node.fairScans(),
                         RaftMapping.corruptionCheck(config),
                         e -> node.fatal().accept("the comparison of the members failed", e));
@@ -297,6 +300,7 @@ final class HostedGroup {
                                         raft,
                                         headers,
                                         gate,
+                                        node.manifests(),
                                         agreed,
                                         config.admin().strictReconfigCheck(),
                                         limits.timeout(),
@@ -408,6 +412,10 @@ final class HostedGroup {
 
     String name() {
         return placement.group();
+    }
+
+    Placement placement() {
+        return placement;
     }
 
     GroupMember member() {

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 /// instead, and leaves its files in place. A node that restarts while leaving a
 /// group reopens the group without serving it, because it may still be a voter. If only this node's
 /// role (voter or non-voting replica) changes, the group stays open and is served throughout. A
-/// group that disappears from the manifest stays on the node.
+/// group that disappears from the manifest is closed, and its files stay in place.
 ///
 /// Leaders change the membership to match the manifest only while the manifest is fresh, because an
 /// outdated one might name fewer members. Fresh means recently confirmed by the control plane or,
@@ -69,8 +69,11 @@ final class HostedGroups {
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final Map<String, HostedGroup> groups = new ConcurrentSkipListMap<>();
 
-    /// The groups that are being opened, each with the future of its result. Guarded by this.
-    private final Map<String, CompletableFuture<Optional<HostedGroup>>> opening = new HashMap<>();
+    /// The groups that are being opened. Guarded by this.
+    private final Map<String, Opening> opening = new HashMap<>();
+
+    private record Opening(
+            Placement placement, Thread thread, CompletableFuture<Optional<HostedGroup>> result) {}
 
     /// The open groups that this node no longer serves.
     private final Set<String> leaving = ConcurrentHashMap.newKeySet();
@@ -205,9 +208,9 @@ final class HostedGroups {
         if (closed || failed.contains(name) || groups.containsKey(name)) {
             return null;
         }
-        CompletableFuture<Optional<HostedGroup>> under = opening.get(name);
+        Opening under = opening.get(name);
         if (under != null) {
-            return under;
+            return under.result();
         }
         int groupsMax = node.config().limits().groupsMax();
         int had = groups.size() + opening.size();
@@ -222,22 +225,28 @@ final class HostedGroups {
             return null;
         }
         CompletableFuture<Optional<HostedGroup>> opened = new CompletableFuture<>();
-        opening.put(name, opened);
-        Thread.ofPlatform()
-                .daemon()
-                .name("lattice-open-" + name)
-                .start(() -> {
-                    try {
-                        Optional<HostedGroup> group =
-                                openMember(placement)
-                                        .map(member -> new HostedGroup(node, placement, member));
-                        opened(placement, group);
-                        opened.complete(group);
-                    } catch (IOException | InterruptedException | RuntimeException | Error e) {
-                        failed(name, e);
-                        opened.completeExceptionally(e);
-                    }
-                });
+        Thread thread =
+                Thread.ofPlatform()
+                        .daemon()
+                        .name("lattice-open-" + name)
+                        .unstarted(() -> {
+                            try {
+                                Optional<HostedGroup> group =
+                                        openMember(placement)
+                                                .map(member ->
+                                                        new HostedGroup(node, placement, member));
+                                opened(placement, group);
+                                opened.complete(group);
+                            } catch (IOException
+                                    | InterruptedException
+                                    | RuntimeException
+                                    | Error e) {
+                                failed(name, e);
+                                opened.completeExceptionally(e);
+                            }
+                        });
+        opening.put(name, new Opening(placement, thread, opened));
+        thread.start();
         return opened;
     }
 
@@ -284,6 +293,11 @@ final class HostedGroups {
 
     private synchronized void failed(String name, Throwable failure) {
         opening.remove(name);
+        if (failure instanceof InterruptedException && followed != null && !closed) {
+            LOG.info("group {} was removed while it was being opened", name);
+            follow(followed);
+            return;
+        }
         failed.add(name);
         if (closed) {
             LOG.debug("group {} was being opened when the node stopped", name, failure);
@@ -318,6 +332,9 @@ final class HostedGroups {
     }
 
     private void tend(HostedGroup group) {
+        if (group.placement().isRemovedIn(node.manifests().current())) {
+            return;
+        }
         try {
             care.tend(group);
             if (leaving.contains(group.name())) {
@@ -358,14 +375,14 @@ final class HostedGroups {
         }
     }
 
-    /// Closes a group that this node was leaving when a manifest assigned it back. On reopening,
+    /// Closes a group that this node was leaving when a manifest assigned it back or removed it. On reopening,
     /// the node finds out whether it is still a member.
-    private void reopen(HostedGroup group) {
+    private void release(HostedGroup group) {
         close(
                 group,
                 () -> {
                     host.release(group.member());
-                    LOG.info("the manifest gives this node group {} again", group.name());
+                    LOG.info("group {} is closed, and keeps its files", group.name());
                 });
     }
 
@@ -385,7 +402,7 @@ final class HostedGroups {
             }
             beginLeaving(group, "this node was taken out of it");
         }
-        reopen(group);
+        release(group);
     }
 
     /// Closes a group's member.
@@ -437,6 +454,7 @@ final class HostedGroups {
     /// those that it assigns elsewhere.
     synchronized void follow(Manifest manifest) {
         followed = manifest;
+        closeRemoved(manifest);
         List<Placement> placements;
         try {
             placements = Placement.of(node.config(), manifest);
@@ -453,7 +471,7 @@ final class HostedGroups {
             host.configure(RaftMapping.group(node.config(), placement));
             HostedGroup open = groups.get(placement.group());
             if (open != null && leaving.contains(placement.group())) {
-                change(() -> reopen(open));
+                change(() -> release(open));
             }
             if (!groups.containsKey(placement.group())
                     && !opening.containsKey(placement.group())
@@ -470,12 +488,21 @@ final class HostedGroups {
                 if (open != null) {
                     beginLeaving(open, "this node has no place in it any more");
                 }
-            } else {
-                LOG.warn(
-                        "the manifest doesn't name group {} any more: it stays on this node", name);
             }
         }
         groups.values().forEach(HostedGroup::followManifest);
+    }
+
+    private void closeRemoved(Manifest manifest) {
+        opening.values().stream()
+                .filter(group -> group.placement().isRemovedIn(manifest))
+                .forEach(group -> group.thread().interrupt());
+        for (HostedGroup group : groups.values()) {
+            if (group.placement().isRemovedIn(manifest)) {
+                beginLeaving(group, "the manifest does not name it any more");
+                change(() -> release(group));
+            }
+        }
     }
 
     /// Returns the open groups that this node is not leaving, ready or not, sorted by name.

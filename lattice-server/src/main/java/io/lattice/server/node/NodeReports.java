@@ -39,6 +39,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +57,7 @@ final class NodeReports implements NodeViews.Source {
 
     private static final int TENANTS_MAX = 1_000;
     private static final int MISSING_TENANTS_MAX = 10;
+    private static final int TENANT_PROBLEMS_MAX = 100;
 
     private final LatticeConfig config;
     private final HostedGroups groups;
@@ -130,7 +133,22 @@ final class NodeReports implements NodeViews.Source {
                 addMissingTenants(report, viewer, probe.group(), manifest);
             }
         }
+        if (request.getAllNodes() && viewer.isAdministrator()) {
+            addTenantProblems(report, manifest);
+        }
         return report.setClusterNodes(manifest.nodes().size()).build();
+    }
+
+    private void addTenantProblems(NodeReport.Builder report, Manifest manifest)
+            throws InterruptedException {
+        Set<String> confirmed =
+                Stream.concat(report.getGroupsList().stream(), report.getOtherGroupsList().stream())
+                        .filter(GroupReport::getConfirmed)
+                        .map(GroupReport::getName)
+                        .collect(Collectors.toSet());
+        parts.listing().problems(manifest, confirmed).stream()
+                .limit(TENANT_PROBLEMS_MAX)
+                .forEach(report::addTenantProblems);
     }
 
     /// Names the tenants that belong in a group, but that its log knows nothing of.

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /// Reports this node's state to the health endpoints: leadership, alarms, readiness, and whether
 /// reads succeed. Leadership and reads are reported as healthy only if they are healthy in every
-/// Raft group that the node serves. Alarms and corruption are reported only for the default tenant.
+/// Raft group in which the node serves tenants. Alarms and corruption are reported only for the default tenant.
 /// Thread-safe.
 final class NodeStatus implements NodeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStatus.class);
@@ -44,9 +44,17 @@ final class NodeStatus implements NodeHealth {
 
     @Override
     public boolean hasLeader() {
-        Collection<HostedGroup> served = groups.served();
+        Collection<HostedGroup> served = needed();
         return (!served.isEmpty() || groups.isSpare())
                 && served.stream().allMatch(HostedGroup::hasLeader);
+    }
+
+    /// Returns the served groups that have tenants, or all if none has. No client misses an empty group.
+    private Collection<HostedGroup> needed() {
+        Collection<HostedGroup> served = groups.served();
+        List<HostedGroup> used =
+                served.stream().filter(group -> !tenants.get().of(group.name()).isEmpty()).toList();
+        return used.isEmpty() ? served : used;
     }
 
     /// Returns the alarms of the default tenant only. Tenants can raise alarms themselves, and
@@ -83,7 +91,7 @@ final class NodeStatus implements NodeHealth {
     /// serves no group passes the serializable test, so it counts as alive.
     @Override
     public void read(boolean linearizable, Consumer<@Nullable String> result) {
-        List<HostedGroup> served = List.copyOf(groups.served());
+        List<HostedGroup> served = List.copyOf(linearizable ? needed() : groups.served());
         if (linearizable && served.isEmpty() && !groups.isSpare()) {
             result.accept("this node serves no Raft group yet, or no more");
         } else {

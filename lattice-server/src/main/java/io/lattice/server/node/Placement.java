@@ -54,7 +54,8 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
                 .forEach((name, members) -> {
                     Path store =
                             GroupSettings.storeDirectory(
-                                    config.paths().dataDir(), groupId(cluster.name(), name));
+                                    config.paths().dataDir(),
+                                    groupId(cluster.name(), name, members));
                     if (!members.hasNode(self.nodeId()) && Files.exists(store)) {
                         placements.add(new Placement(name, members, self));
                     }
@@ -113,6 +114,12 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
         return !members.hasNode(self.nodeId());
     }
 
+    /// Returns whether a manifest lacks the group. It may have another group of that name.
+    boolean isRemovedIn(Manifest manifest) {
+        Manifest.Group now = manifest.groups().get(group);
+        return now == null || !now.id().equals(members.id());
+    }
+
     /// Returns whether this node is a listener (a non-voting replica) of the group.
     boolean listens() {
         return members.listeners().contains(self);
@@ -134,10 +141,15 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
     /// Returns a group's Raft id. The id depends on the cluster name, so nodes of differently named
     /// clusters never mistake each other for peers. The first group has the same id as the only
     /// group of a standalone cluster, so such a cluster can adopt a control plane later.
-    static UUID groupId(String cluster, String group) {
+    static UUID groupId(String cluster, String group, Manifest.Group members) {
         return group.equals(StandaloneManifest.GROUP)
                 ? clusterId(cluster)
-                : id("lattice/" + cluster + "/" + group);
+                : id(
+                        "lattice/"
+                                + cluster
+                                + "/"
+                                + group
+                                + (members.id().isEmpty() ? "" : "/" + members.id()));
     }
 
     /// Returns the id of the cluster itself.

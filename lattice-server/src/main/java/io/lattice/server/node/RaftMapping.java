@@ -48,7 +48,7 @@ final class RaftMapping {
         boolean agreed = Placement.isAgreed(config, name);
         return new GroupSettings(
                 name,
-                Placement.groupId(config.cluster().name(), name),
+                Placement.groupId(config.cluster().name(), name, group),
                 addresses(group.voters()),
                 addresses(group.listeners()),
                 agreed,
@@ -209,6 +209,10 @@ final class RaftMapping {
         return member.publicId() != 0
                 ? member.publicId()
                 : Headers.id(
-                        Placement.groupId(config.cluster().name(), placement.group()).toString());
+                        Placement.groupId(
+                                        config.cluster().name(),
+                                        placement.group(),
+                                        placement.members())
+                                .toString());
     }
 }

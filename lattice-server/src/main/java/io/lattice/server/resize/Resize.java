@@ -1,6 +1,7 @@
 package io.lattice.server.resize;
 
 import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.maintenance.ClusterService;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.proto.etcdserverpb.Member;
 import java.io.IOException;
@@ -177,7 +178,8 @@ public final class Resize implements AutoCloseable {
             }
             return step.take(members);
         } catch (StatusRuntimeException e) {
-            if (MemberCalls.isForbidden(e)) {
+            if (MemberCalls.isForbidden(e)
+                    || String.valueOf(e.getMessage()).contains(ClusterService.ONLY_FIRST_GROUP)) {
                 throw new IOException("the cluster refuses: " + e.getMessage(), e);
             }
             // For a failed connection, only the cause names the address and the reason.

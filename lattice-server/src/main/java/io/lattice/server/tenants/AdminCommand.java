@@ -1,22 +1,28 @@
 package io.lattice.server.tenants;
 
 import com.google.protobuf.Message;
+import io.grpc.Status;
+import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.ClusterStatus;
 import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.TenantName;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
 import io.lattice.server.terminal.ClusterCommand;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Function;
 import picocli.CommandLine.ExitCode;
 
 /// A command that calls the `Admin` service.
 abstract class AdminCommand extends ClusterCommand {
     /// The pause between two calls that wait for something.
     static final Duration POLL_PAUSE = Duration.ofMillis(100);
+
+    private String awaited = "";
 
     AdminCommand(Map<String, String> environment) {
         super(environment);
@@ -36,6 +42,35 @@ abstract class AdminCommand extends ClusterCommand {
     /// Prints the result, as JSON or as one sentence.
     final void say(Message result, String sentence) {
         print(result, out -> out.println("lattice: " + sentence));
+    }
+
+    /// Says what the cluster is waiting for, and pauses. Returns false if it waits for nothing.
+    final boolean waitsFor(String what) throws InterruptedException {
+        if (what.isEmpty()) {
+            return false;
+        }
+        if (!what.equals(awaited)) {
+            awaited = what;
+            err().println("lattice: waiting for " + what);
+            err().flush();
+        }
+        Thread.sleep(POLL_PAUSE.multipliedBy(5));
+        return true;
+    }
+
+    /// Makes a call that removes something that has just existed. If that is not found, the response to
+    /// an earlier attempt was lost, and the result is `done`.
+    static <T> T unlessGone(
+            EtcdClient cluster, Function<AdminGrpc.AdminBlockingStub, T> call, T done)
+            throws IOException, InterruptedException {
+        try {
+            return cluster.admin(call);
+        } catch (EtcdException e) {
+            if (e.hasCode(Status.Code.NOT_FOUND)) {
+                return done;
+            }
+            throw e;
+        }
     }
 
     static ClusterStatus describe(EtcdClient cluster) throws IOException, InterruptedException {

@@ -1,11 +1,14 @@
 package io.lattice.server.tenants;
 
+import io.lattice.proto.admin.NodeStatus;
 import io.lattice.proto.admin.RemoveNodeRequest;
 import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// Implements `lattice node remove`.
@@ -20,24 +23,34 @@ final class NodeRemoveCommand extends AdminCommand {
     @Parameters(index = "0", paramLabel = "NODE", description = "The node's cluster.node_id.")
     private String node = "";
 
+    @Option(
+            names = "--to",
+            paramLabel = "NODE",
+            description =
+                    "The node that replaces it (default: one with room and the fewest groups).")
+    private String to = "";
+
     NodeRemoveCommand(Map<String, String> environment) {
         super(environment);
     }
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setId(node).build();
-        RemoveNodeResponse response = cluster.admin(admin -> admin.removeNode(request));
-        String shown = "";
-        while (!response.getWaitingFor().isEmpty()) {
-            if (!response.getWaitingFor().equals(shown)) {
-                shown = response.getWaitingFor();
-                err().println("lattice: waiting for " + shown);
-                err().flush();
-            }
-            Thread.sleep(POLL_PAUSE.multipliedBy(5));
-            response = cluster.admin(admin -> admin.removeNode(request));
+        List<String> known =
+                describe(cluster).getNodesList().stream().map(NodeStatus::getId).toList();
+        RemoveNodeResponse done = RemoveNodeResponse.getDefaultInstance();
+        if (!known.contains(node)) {
+            say(
+                    done,
+                    "there is no node %s to remove: the cluster has %s"
+                            .formatted(node, String.join(", ", known)));
+            return;
         }
+        RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setId(node).setTo(to).build();
+        RemoveNodeResponse response;
+        do {
+            response = unlessGone(cluster, admin -> admin.removeNode(request), done);
+        } while (waitsFor(response.getWaitingFor()));
         say(
                 response,
                 response.getInFirstGroup()

@@ -43,7 +43,9 @@ public final class TenantCommands {
     private static CommandLine group(Map<String, String> environment) {
         return new CommandLine(new GroupParent())
                 .addSubcommand(new GroupCreateCommand(environment))
-                .addSubcommand(new GroupListCommand(environment));
+                .addSubcommand(new GroupListCommand(environment))
+                .addSubcommand(new GroupSetCommand(environment))
+                .addSubcommand(new GroupRemoveCommand(environment));
     }
 
     @Command(

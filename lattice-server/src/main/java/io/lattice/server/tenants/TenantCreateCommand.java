@@ -5,6 +5,7 @@ import io.lattice.proto.admin.TenantStatus;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
 import java.util.Map;
+import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,7 +34,7 @@ final class TenantCreateCommand extends AdminCommand {
     @Option(
             names = "--keep-data",
             description =
-                    "Take over the data that a group has under this name, for example after a restore.")
+                    "Take over the data that a group has under this name, whoever has owned it. --group chooses among several copies.")
     private boolean keepData;
 
     TenantCreateCommand(Map<String, String> environment) {
@@ -48,6 +49,7 @@ final class TenantCreateCommand extends AdminCommand {
                         .setGroup(group)
                         .setSettings(options.settings())
                         .setKeepData(keepData)
+                        .setRequestId(UUID.randomUUID().toString())
                         .build();
         TenantStatus created = cluster.admin(admin -> admin.createTenant(request));
         say(

@@ -1,16 +1,20 @@
 package io.lattice.server.tenants;
 
+import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
-import io.lattice.proto.admin.TenantStatus;
+import io.lattice.proto.admin.TenantCopies;
+import io.lattice.proto.admin.TenantCopy;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.Confirmation;
 import io.lattice.server.terminal.Table;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// Implements `lattice tenant erase`.
@@ -25,6 +29,13 @@ final class TenantEraseCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
     private String tenant = "";
 
+    @Option(
+            names = "--data-in",
+            paramLabel = "GROUP",
+            description =
+                    "Erase only the data that this group holds under the name. The tenant keeps its settings.")
+    private @Nullable String dataGroup;
+
     @Mixin private Confirmation confirmation = new Confirmation();
 
     TenantEraseCommand(Map<String, String> environment) {
@@ -33,24 +44,70 @@ final class TenantEraseCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        TenantStatus status = cluster.admin(admin -> admin.getTenant(named(tenant)));
-        TenantDocument document = status.getDocument();
+        TenantCopies found = cluster.admin(admin -> admin.listCopies(named(tenant)));
+        if (dataGroup == null) {
+            eraseTenant(cluster, found);
+        } else {
+            eraseCopy(cluster, found, dataGroup);
+        }
+    }
+
+    private void eraseCopy(EtcdClient cluster, TenantCopies found, String group)
+            throws IOException, InterruptedException {
+        if (!found.getCheckedGroupsList().contains(group)) {
+            throw new IOException(
+                    "--data-in: found %s; allowed a group that responds: %s"
+                            .formatted(group, String.join(", ", found.getCheckedGroupsList())));
+        }
+        TenantCopy copy =
+                found.getCopiesList().stream()
+                        .filter(it -> it.getGroup().equals(group))
+                        .findAny()
+                        .orElse(null);
+        if (copy == null) {
+            say(
+                    EraseTenantResponse.newBuilder().setDone(true).build(),
+                    "group %s has no data under the name %s".formatted(group, tenant));
+            return;
+        }
+        String what = describe(found, copy);
+        confirmation.requireName(
+                "This erases %s. Type the name %s to go on:".formatted(what, tenant), tenant);
+        EraseCopyRequest request =
+                EraseCopyRequest.newBuilder().setName(tenant).setCopy(copy).build();
+        say(warnOfBackup(cluster.admin(admin -> admin.eraseCopy(request))), "erased " + what);
+    }
+
+    private static String describe(TenantCopies found, TenantCopy copy) {
+        boolean foreign =
+                found.hasDocument() && !found.getDocument().getId().equals(copy.getTenantId());
+        return "%s of %sdata at revision %d in group %s"
+                .formatted(
+                        Table.bytes(copy.getStoredBytes()),
+                        foreign ? "another owner's " : "",
+                        copy.getRevision(),
+                        copy.getGroup());
+    }
+
+    private void eraseTenant(EtcdClient cluster, TenantCopies found)
+            throws IOException, InterruptedException {
+        TenantDocument document = found.getDocument();
         // The cluster checks this too, but nobody should be asked about a tenant in use.
-        if (!document.hasActive() || document.getActive()) {
+        if (found.hasDocument() && (!document.hasActive() || document.getActive())) {
             throw new IOException(
                     "found the tenant %s in use; allowed a tenant that `lattice tenant suspend` has suspended"
                             .formatted(tenant));
         }
-        List<String> certificates = document.getIdentities().getCertificatesList();
-        if (!certificates.isEmpty()) {
-            err().printf(
-                            "lattice: warning: stop the clients with the certificates %s first. Once no tenant lists them, they get the default tenant, unless tenants.default_tenant_open is false%n",
-                            String.join(", ", certificates));
+        if (found.hasDocument() || found.getCopiesCount() > 0) {
+            String data =
+                    found.getCopiesList().stream()
+                            .map(copy -> describe(found, copy))
+                            .collect(Collectors.joining(" and "));
+            confirmation.requireName(
+                    "This erases tenant %s with %s. Type its name to go on:"
+                            .formatted(tenant, data.isEmpty() ? "any data that it has" : data),
+                    tenant);
         }
-        confirmation.requireName(
-                "This erases tenant %s with %s of data. Type its name to go on:"
-                        .formatted(tenant, Table.bytes(status.getStoredBytes())),
-                tenant);
         EraseTenantResponse response = erase(cluster);
         while (!response.getDone()) {
             err().println("lattice: erasing tenant " + tenant);
@@ -65,7 +122,10 @@ final class TenantEraseCommand extends AdminCommand {
     }
 
     private EraseTenantResponse erase(EtcdClient cluster) throws IOException, InterruptedException {
-        EraseTenantResponse response = cluster.admin(admin -> admin.eraseTenant(named(tenant)));
+        return warnOfBackup(cluster.admin(admin -> admin.eraseTenant(named(tenant))));
+    }
+
+    private EraseTenantResponse warnOfBackup(EraseTenantResponse response) {
         if (!response.getBackupWarning().isEmpty()) {
             err().println("lattice: warning: " + response.getBackupWarning());
         }

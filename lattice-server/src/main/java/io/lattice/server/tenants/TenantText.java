@@ -34,6 +34,14 @@ final class TenantText {
                     known ? tenant.getLeases() : "-");
         }
         table.print(out);
+        tenants.forEach(tenant -> printProblem(tenant, out));
+    }
+
+    private static void printProblem(TenantStatus tenant, PrintWriter out) {
+        if (tenant.hasProblem()) {
+            out.printf(
+                    "%n%s%n  %s%n", tenant.getProblem().getText(), tenant.getProblem().getAdvice());
+        }
     }
 
     private static String quota(Quotas quotas) {
@@ -50,7 +58,7 @@ final class TenantText {
             case MOVING -> "moving to " + tenant.getDocument().getMoveTo();
             case RESTORING -> "being restored, or a standby";
             case ERASING -> "being erased: run `lattice tenant erase` again";
-            case MISSING -> "not in its group: run `lattice tenant create` again";
+            case MISSING -> "not in its group";
             case UNKNOWN, UNRECOGNIZED -> "unknown: its group does not respond";
         };
     }
@@ -59,6 +67,9 @@ final class TenantText {
     static void show(TenantStatus tenant, PrintWriter out) {
         TenantDocument document = tenant.getDocument();
         Table table = new Table("tenant", tenant.getName());
+        if (!document.getId().isEmpty()) {
+            table.add("id", document.getId());
+        }
         table.add("state", state(tenant));
         table.add("group", document.getGroup());
         table.add("routing epoch", document.getRoutingEpoch());
@@ -83,6 +94,7 @@ final class TenantText {
             }
         });
         table.print(out);
+        printProblem(tenant, out);
     }
 
     private static @Nullable Object setting(Message document, String path) {

@@ -80,7 +80,7 @@ final class ImportOperations {
 
     private @Nullable Refusal arrive(EntryBatch batch, Keyspace before, ImportStep.Arrive arrive) {
         String source = arrive.getSource();
-        if (source.isEmpty() || isLong(source) || isLong(arrive.getPosition())) {
+        if (isMalformed(arrive)) {
             return Refusal.BAD_IMPORT;
         }
         Residence known = before.residence();
@@ -153,6 +153,12 @@ final class ImportOperations {
         } else {
             residence.setErasedKey(ByteString.copyFrom(last));
         }
+    }
+
+    static boolean isMalformed(ImportStep.Arrive arrive) {
+        return arrive.getSource().isEmpty()
+                || isLong(arrive.getSource())
+                || isLong(arrive.getPosition());
     }
 
     private static boolean isLong(String text) {

@@ -2,7 +2,9 @@ package io.lattice.statemachine.apply;
 
 import com.google.protobuf.ByteString;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.command.ResidenceStep;
+import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.auth.TokenListener;
@@ -66,14 +68,38 @@ final class ResidenceOperations {
 
     private @Nullable Refusal create(EntryBatch batch, Keyspace before, ResidenceStep step) {
         Residence known = before.residence();
+        boolean sameOwner = known.getTenantId().equals(step.getTenantId());
         if (before.isResident() && known.getSince() == step.getEpoch()) {
-            return null;
+            return sameOwner ? null : Refusal.STALE_STEP;
         }
         if (step.getCreate().getKeepData() && before.isResident() && isNewer(step, known)) {
-            batch.setResidence(before.id(), known.toBuilder().setSince(step.getEpoch()).build());
+            if (!sameOwner) {
+                // A timeline has one owner, so the backup starts a new one.
+                batch.setBackup(
+                        before.id(),
+                        BackupMark.newBuilder()
+                                .setVersion(before.backup().getVersion() + 1)
+                                .build());
+            }
+            batch.setResidence(
+                    before.id(),
+                    known.toBuilder()
+                            .setSince(step.getEpoch())
+                            .setTenantId(step.getTenantId())
+                            .build());
             return null;
         }
-        return settle(batch, before, step, Residence.newBuilder());
+        Residence.Builder next = Residence.newBuilder();
+        if (step.getCreate().hasArrive()) {
+            ImportStep.Arrive arrive = step.getCreate().getArrive();
+            if (ImportOperations.isMalformed(arrive)) {
+                return Refusal.BAD_IMPORT;
+            }
+            next.setState(Residence.State.ARRIVING)
+                    .setSource(arrive.getSource())
+                    .setPosition(arrive.getPosition());
+        }
+        return settle(batch, before, step, next);
     }
 
     private @Nullable Refusal arrive(EntryBatch batch, Keyspace before, ResidenceStep step) {
@@ -106,7 +132,9 @@ final class ResidenceOperations {
         }
         boolean blank = before.equals(Keyspace.empty(before.id()));
         if (blank || eraseSome(batch, before, before.residence().getSince())) {
-            batch.setResidence(before.id(), next.setSince(step.getEpoch()).build());
+            batch.setResidence(
+                    before.id(),
+                    next.setSince(step.getEpoch()).setTenantId(step.getTenantId()).build());
         }
         return null;
     }
@@ -164,7 +192,12 @@ final class ResidenceOperations {
     private static @Nullable Refusal open(EntryBatch batch, Keyspace before, long epoch) {
         Residence known = before.residence();
         if (isIncoming(known, epoch) && known.getWhole()) {
-            batch.setResidence(before.id(), Residence.newBuilder().setSince(epoch).build());
+            batch.setResidence(
+                    before.id(),
+                    Residence.newBuilder()
+                            .setSince(epoch)
+                            .setTenantId(known.getTenantId())
+                            .build());
             return null;
         }
         return known.getSince() > epoch || before.isResidentSince(epoch)

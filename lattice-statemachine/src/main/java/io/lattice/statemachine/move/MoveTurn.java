@@ -5,6 +5,7 @@ import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.DataHash;
@@ -117,7 +118,14 @@ public final class MoveTurn {
     }
 
     private Residence arrive() throws IOException, InterruptedException {
-        ResidenceStep arrive = step().setArrive(ResidenceStep.Arrive.getDefaultInstance()).build();
+        Residence original = store.keyspaces().get(keyspace).residence();
+        if (!Keyspace.isResident(original)) {
+            throw new IOException("another mover has released the keyspace");
+        }
+        ResidenceStep arrive =
+                step().setTenantId(original.getTenantId())
+                        .setArrive(ResidenceStep.Arrive.getDefaultInstance())
+                        .build();
         Residence target;
         do {
             target = groups.atTarget(arrive, STEP_TIMEOUT);
