@@ -96,6 +96,30 @@ class ManagedClusterTest {
     }
 
     @Test
+    @Tag("faults")
+    void aRestoredMajorityDoesNotWaitForTheLastNode() throws IOException {
+        String snapshot = directory.resolve("saved.db").toString();
+        start(0, 1);
+        await(0, "put", "kept", "value");
+        await(0, "snapshot", "save", snapshot);
+        node(0).kill();
+
+        for (int index : List.of(1, 2)) {
+            List<String> restore = new ArrayList<>(Tools.lattice());
+            restore.addAll(
+                    List.of(
+                            "snapshot",
+                            "restore",
+                            snapshot,
+                            "--data-dir=" + directory.resolve("n" + index + "/data")));
+            Command.run(Machines.LIMIT, restore).orThrow();
+            start(index, 3);
+        }
+
+        assertThat(await(1, "get", "kept")).contains("value");
+    }
+
+    @Test
     void needsNoClusterUnlessItShrinks() {
         assertThat(resize(3, "--shrink-from=3").orThrow().out()).contains("does not shrink");
     }

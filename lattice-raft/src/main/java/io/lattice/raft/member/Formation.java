@@ -83,7 +83,7 @@ public final class Formation {
     /// once the group exists.
     private final Set<String> behind = new HashSet<>();
 
-    private final MajorityWait majority = new MajorityWait();
+    private final MajorityWait majority;
 
     /// All other nodes that were configured members at any time while this node waited to found the
     /// group.
@@ -113,6 +113,7 @@ public final class Formation {
         this.raftId = raftId;
         this.answerMsMax = Math.max(ANSWER_MIN.toMillis(), electionTimeoutMax.toMillis());
         this.origin = origin;
+        this.majority = new MajorityWait(origin.isRestored() && origin.etcd().isEmpty());
         this.agreed = agreed;
         this.stopping = stopping;
     }

@@ -22,6 +22,16 @@ final class MajorityWait {
     /// null if that is not the case.
     private @Nullable Long sinceNanos;
 
+    private final boolean restored;
+
+    /// Creates the wait.
+    ///
+    /// @param restored whether the log starts from a restored state. Unanimity keeps empty nodes from
+    ///     replacing a cluster by accident, whereas an operator has restored these nodes to do so
+    MajorityWait(boolean restored) {
+        this.restored = restored;
+    }
+
     /// Returns whether a majority has waited long enough to found the group without the others. The
     /// wait never ends while a node responds but disagrees, or while a listener (a non-voting
     /// member) is missing.
@@ -44,7 +54,7 @@ final class MajorityWait {
                         .filter(node -> !there.contains(node))
                         .allMatch(node -> voters.contains(node) && silent.contains(node));
         if (!wanted.fixed()
-                || wanted.unanimous()
+                || (wanted.unanimous() && !restored)
                 || present <= voters.size() / 2
                 || !onlySilentVotersMissing) {
             sinceNanos = null;
