@@ -73,6 +73,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/lattice}
             - {name: config, mountPath: /etc/lattice, readOnly: true}
+            - {name: work, mountPath: /var/tmp}
             {{- if $secret }}
             - {name: tls, mountPath: /etc/lattice-tls, readOnly: true}
             {{- end }}
@@ -82,6 +83,9 @@ spec:
       volumes:
         - name: config
           configMap: {name: {{ $name }}}
+        # The default --work-dir of commands such as `lattice undo`.
+        - name: work
+          emptyDir: {}
         {{- if $secret }}
         - name: tls
           secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440
