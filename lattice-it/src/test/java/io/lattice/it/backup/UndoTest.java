@@ -51,6 +51,7 @@ class UndoTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int SOME_LEFT_ALONE = 3;
+    private static final String LEASED = "--include-leased";
 
     private static TestCluster cluster;
     private static NodeClient node;
@@ -84,7 +85,7 @@ class UndoTest {
             String listed = undo("--list", "--prefix=watched/").orThrow().out();
             String planned = undo("--revision=" + mistake, "--dry-run").orThrow().out();
             assertThat(node.revision()).isEqualTo(mistake);
-            String done = undo("--revision=" + mistake, "--yes").orThrow().out();
+            String done = undo("--revision=" + mistake, LEASED, "--yes").orThrow().out();
 
             assertThat(listed).containsPattern(mistake + " +2501 +watched/leased/000000\n");
             assertThat(planned).contains("restore    watched/\\xff\\x00\\x1b[2J\\x0a\\\\\n");
@@ -123,7 +124,7 @@ class UndoTest {
                             }
                             return pass.get();
                         })) {
-            result = undoAt(relay.url(), "--revision=" + mistake, "--yes");
+            result = undoAt(relay.url(), "--revision=" + mistake, LEASED, "--yes");
         }
 
         assertThat(result.exit()).as(result.err()).isEqualTo(SOME_LEFT_ALONE);
@@ -172,6 +173,76 @@ class UndoTest {
         assertThat(contents(prefix)).containsOnlyKeys(prefix + "lost");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aKeyThatIsCreatedAndDeletedDuringTheUndoStaysDeleted(boolean whilePlanning)
+            throws IOException {
+        String prefix = "during/" + whilePlanning + "/";
+        put(prefix + "lost", "old");
+        put(prefix + "retired", "old");
+        long mistake = delete(prefix);
+        TxnRelay.Hook hook =
+                (number, pass) -> {
+                    if (number == 1) {
+                        put(prefix + "retired", "new");
+                        delete(prefix + "retired");
+                    }
+                    return pass.get();
+                };
+
+        try (TxnRelay relay =
+                whilePlanning ? TxnRelay.ofReads(node, hook) : TxnRelay.ofWrites(node, hook)) {
+            assertThat(undoAt(relay.url(), "--revision=" + mistake, "--yes").out())
+                    .contains("conflict   " + prefix + "retired\n", "keys written: 1,");
+        }
+
+        assertThat(contents(prefix)).containsOnlyKeys(prefix + "lost");
+        assertThat(node.revision()).isEqualTo(mistake + (whilePlanning ? 3 : 4));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void keysOfLivingLeasesAreListedAndLeftAlone(boolean oneRevision) {
+        String prefix = "locks/" + oneRevision + "/";
+        long lease = oneRevision ? 0x60 : 0x61;
+        node.grantWithKeys(lease, 600, prefix + "released", 1);
+        long good = put(prefix + "claimed", "old");
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(deleteOf(prefix + "released"));
+        txn.addSuccessBuilder().setRequestPut(putOf(prefix + "claimed", "new").setLease(lease));
+        txn.addSuccessBuilder().setRequestPut(putOf(prefix + "held", "").setLease(lease));
+        txn.addSuccessBuilder().setRequestPut(putOf(prefix + "plain", "wrong"));
+        long mistake = node.kv(10).txn(txn.build()).getHeader().getRevision();
+
+        Command.Result result =
+                undo(
+                        oneRevision ? "--revision=" + mistake : "--to-revision=" + good,
+                        "--prefix=" + prefix,
+                        "--yes");
+
+        assertThat(result.exit()).as(result.err()).isEqualTo(SOME_LEFT_ALONE);
+        assertThat(result.out())
+                .contains("leased     " + prefix + "held\n", "left alone: 3", LEASED);
+        assertThat(contents(prefix))
+                .isEqualTo(
+                        Map.of(prefix + "claimed", "new " + lease, prefix + "held", " " + lease));
+    }
+
+    @Test
+    void compactedDeletionsAreListedFromTheBackup() {
+        for (String key : List.of("listed/a", "listed/b", "listed0")) {
+            put(key, "old");
+        }
+        long older = delete("listed");
+        put("listed/c", "old");
+        awaitBackup();
+        compact();
+        long newer = delete("listed/");
+
+        String out = undo("--list", "--prefix=listed/", "--from=" + backup).orThrow().out();
+
+        assertThat(out).containsPattern(newer + " +1 +listed/c\n +" + older + " +2 +listed/a\n");
+    }
+
     @Test
     void thePlanSaysHowManyLaterRevisionsTheBackupLacks() {
         put("gap/lost", "old");
@@ -194,7 +265,7 @@ class UndoTest {
     void aKilledUndoIsFinishedByAnotherThatLosesAResponse() throws IOException {
         node.grantWithKeys(0x30, 600, "killed/", 400);
         Map<String, String> before = contents("killed/");
-        String[] options = {"--revision=" + delete("killed/"), "--yes"};
+        String[] options = {"--revision=" + delete("killed/"), LEASED, "--yes"};
         CompletableFuture<ServerProcess> first = new CompletableFuture<>();
         try (TxnRelay relay =
                         TxnRelay.ofWrites(
@@ -252,7 +323,13 @@ class UndoTest {
                             }
                             return pass.get();
                         })) {
-            result = undoAt(relay.url(), "--revision=" + mistake, "--from=" + backup, "--yes");
+            result =
+                    undoAt(
+                            relay.url(),
+                            "--revision=" + mistake,
+                            "--from=" + backup,
+                            LEASED,
+                            "--yes");
         }
 
         assertThat(result.orThrow().out()).contains("from the backup", "keys written: 301,");
@@ -375,7 +452,8 @@ class UndoTest {
 
         String url = small.clientUrl(0);
         Command.Result all = undoAt(url, "--user=ada:secret", revision, "--yes");
-        Command.Result own = undoAt(url, "--user=ada:secret", revision, "--prefix=own", "--yes");
+        Command.Result own =
+                undoAt(url, "--user=ada:secret", revision, "--prefix=own", LEASED, "--yes");
 
         assertThat(all.exit()).isEqualTo(1);
         assertThat(all.err()).contains("permission denied", "--prefix");

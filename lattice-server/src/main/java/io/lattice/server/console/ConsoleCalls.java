@@ -33,11 +33,11 @@ import io.lattice.server.inspect.RecentChanges;
 import io.lattice.server.inspect.SpaceScan;
 import io.lattice.server.inspect.WatchStreams;
 import io.lattice.server.observability.BuildVersion;
+import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
-import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Locale;
@@ -175,7 +175,7 @@ final class ConsoleCalls {
         }
         long second;
         try {
-            second = Moments.parse(text, ZonedDateTime.now(ZoneId.systemDefault()));
+            second = Moments.parse(text, ZonedDateTime.now(LocalZone.of(System.getenv())));
         } catch (IllegalArgumentException e) {
             throw CallRefusedException.bad(e.getMessage() + ", or a revision", e);
         }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.ZonedDateTime;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MomentsTest {
@@ -79,5 +81,11 @@ class MomentsTest {
         assertThat(Stream.of("", "10", "500ms", "-1s", "1.5h").map(Durations::parse))
                 .containsOnlyNulls();
         assertThat(Durations.format(Duration.ofSeconds(5_401))).isEqualTo("1h30m");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"GMT+2, -02:00", "UTC-5:30, +05:30", "EST5, -05:00", "<+03>-3, +03:00"})
+    void anOffsetInTheVariableHasTheSignOfPosix(String variable, String offset) {
+        assertThat(LocalZone.of(Map.of("TZ", variable))).hasToString(offset);
     }
 }

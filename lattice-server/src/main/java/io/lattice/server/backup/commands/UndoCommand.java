@@ -10,11 +10,11 @@ import io.lattice.server.client.EtcdException;
 import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.terminal.Confirmation;
 import io.lattice.server.terminal.ProgressBar;
+import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.Map;
 import java.util.Objects;
@@ -88,6 +88,12 @@ final class UndoCommand implements Callable<Integer> {
             description = "The timeline in the backup (default: the tenant's current one).")
     private @Nullable String timeline;
 
+    @Option(
+            names = "--include-leased",
+            description =
+                    "Also write keys that have or would get a living lease. This can break locks and elections.")
+    private boolean includesLeased;
+
     @Option(names = "--dry-run", description = "List every key of the plan, and change nothing.")
     private boolean dryRun;
 
@@ -106,7 +112,7 @@ final class UndoCommand implements Callable<Integer> {
         Goal goal = goal();
         try (EtcdClient cluster = new EtcdClient(connection.address(environment, tenant))) {
             if (goal == null) {
-                Deletions.list(cluster, new Prefix(prefix), spec.commandLine().getOut());
+                deletions(cluster).print(spec.commandLine().getOut());
                 return ExitCode.OK;
             }
             return undo(cluster, goal);
@@ -140,7 +146,7 @@ final class UndoCommand implements Callable<Integer> {
             return to == null
                     ? null
                     : new Goal.BackToTime(
-                            Moments.parse(to, ZonedDateTime.now(ZoneId.systemDefault())));
+                            Moments.parse(to, ZonedDateTime.now(LocalZone.of(environment))));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "--to: " + e.getMessage(), e);
         }
@@ -165,15 +171,25 @@ final class UndoCommand implements Callable<Integer> {
         }
     }
 
+    private Undo.@Nullable Backup backup() {
+        return source.isGiven() ? () -> source.open(environment) : null;
+    }
+
+    private Deletions deletions(EtcdClient cluster) throws IOException, InterruptedException {
+        try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
+            return Deletions.find(cluster, new Prefix(prefix), backup(), timeline, progress);
+        }
+    }
+
     private Plan plan(EtcdClient cluster, Goal goal) throws IOException, InterruptedException {
-        Undo.Backup backup = source.isGiven() ? () -> source.open(environment) : null;
         try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
             return new Undo(
                             cluster,
                             new Prefix(prefix),
+                            includesLeased,
                             source.workDirectory(environment),
                             progress)
-                    .plan(goal, backup, timeline);
+                    .plan(goal, backup(), timeline);
         }
     }
 }

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.stream.LongStream;
 
-/// The keys that one revision deleted, and which of them a later revision deleted again. It keeps
+/// Some keys that have been deleted, and which of them a later revision deleted again. It keeps
 /// only a fingerprint of 8 bytes for each key, because a revision can delete millions.
 final class DeletedKeys {
     private final long[] fingerprints;

@@ -9,11 +9,14 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.restore.Prefetch;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.terminal.Progress;
 import java.io.IOException;
-import java.util.function.Consumer;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the deletions that followed a revision. The present cannot tell whether an absent key was
@@ -43,9 +46,23 @@ final class LaterDeletions {
         this.progress = progress;
     }
 
-    /// Passes at least the keys with the prefix that were deleted after a revision.
-    void after(long revision, Consumer<ByteString> keys) throws IOException, InterruptedException {
-        long last = cluster.history().getRevision();
+    /// Passes the keys with the prefix that were deleted after a revision, each with its revision.
+    void after(long revision, ObjLongConsumer<ByteString> keys)
+            throws IOException, InterruptedException {
+        between(revision, cluster.history().getRevision(), keys);
+    }
+
+    /// Passes the deletions after a revision and up to `last`, reading only the backup.
+    void savedBetween(long revision, long last, ObjLongConsumer<ByteString> keys)
+            throws IOException {
+        progress.begin("reading the backup", last - revision);
+        next = revision + 1;
+        readBackup(Objects.requireNonNull(saved), last + 1, keys);
+    }
+
+    /// Passes the deletions after a revision and up to `last`.
+    void between(long revision, long last, ObjLongConsumer<ByteString> keys)
+            throws IOException, InterruptedException {
         progress.begin("reading later changes", last - revision);
         next = revision + 1;
         while (next <= last) {
@@ -62,6 +79,10 @@ final class LaterDeletions {
         }
     }
 
+    long skipped() {
+        return skipped;
+    }
+
     /// Returns a warning if some revisions could not be read, or else null.
     @Nullable String warning() {
         return skipped == 0
@@ -70,14 +91,14 @@ final class LaterDeletions {
                         .formatted(skipped);
     }
 
-    private void readHistory(long last, Consumer<ByteString> keys)
+    private void readHistory(long last, ObjLongConsumer<ByteString> keys)
             throws IOException, InterruptedException {
         if (next > last) {
             return;
         }
         try (PastChanges deletions = PastChanges.deletions(cluster, prefix, next, last)) {
             for (KeyValue deleted = deletions.next(); deleted != null; deleted = deletions.next()) {
-                keys.accept(deleted.getKey());
+                keys.accept(deleted.getKey(), deleted.getModRevision());
                 advanceTo(deleted.getModRevision());
             }
         }
@@ -85,35 +106,45 @@ final class LaterDeletions {
     }
 
     /// Reads the revisions before `end`, and skips those that the backup lacks.
-    private void readBackup(Saved backup, long end, Consumer<ByteString> keys) throws IOException {
+    private void readBackup(Saved backup, long end, ObjLongConsumer<ByteString> keys)
+            throws IOException {
         if (next >= end) {
             return;
         }
         // Segments may have been added since the undo began.
-        for (ObjectName.Segment segment :
-                Timeline.list(backup.store(), backup.timeline()).segments()) {
-            if (segment.first() < end && segment.hasChanges() && segment.revision() >= next) {
+        Timeline timeline = Timeline.list(backup.store(), backup.timeline());
+        List<ObjectName.Segment> segments =
+                timeline.segments().stream()
+                        .filter(it -> it.first() < end && it.hasChanges() && it.revision() >= next)
+                        .toList();
+        try (Prefetch objects = new Prefetch(backup.store(), timeline, segments)) {
+            for (ObjectName.Segment segment : segments) {
                 skipTo(segment.first());
-                readSegment(backup, segment, keys);
+                readSegment(objects, timeline.id(), segment, keys);
             }
         }
         skipTo(end);
     }
 
-    private void readSegment(Saved backup, ObjectName.Segment segment, Consumer<ByteString> keys)
+    private void readSegment(
+            Prefetch objects,
+            TimelineId timeline,
+            ObjectName.Segment segment,
+            ObjLongConsumer<ByteString> keys)
             throws IOException {
-        TimelineId timeline = backup.timeline();
         try {
             var _ =
                     Segments.read(
-                            backup.store().open(timeline.path(segment)),
+                            objects.open(timeline.path(segment)),
                             timeline,
                             segment,
                             null,
                             record -> {
                                 KeyChange change = record.getChange();
-                                if (change.getDeleted() && change.getRevision() >= next) {
-                                    keys.accept(change.getKey());
+                                if (change.getDeleted()
+                                        && change.getRevision() >= next
+                                        && prefix.covers(change.getKey())) {
+                                    keys.accept(change.getKey(), change.getRevision());
                                 }
                             });
             advanceTo(segment.revision() + 1);

@@ -96,7 +96,9 @@ final class PastChanges implements Sequence<KeyValue> {
         }
         for (int quiet = 0; quiet < QUIET_PERIODS_MAX; quiet++) {
             try {
-                WatchResponse response = open.read(QUIET_MS, TimeUnit.MILLISECONDS);
+                // The first periods are short, because an undo reads after each of its writes.
+                long quietMs = Math.min(QUIET_MS, 2 + (long) quiet * quiet);
+                WatchResponse response = open.read(quietMs, TimeUnit.MILLISECONDS);
                 if (response == null) {
                     throw Status.UNAVAILABLE.withDescription("the watch has ended").asException();
                 }

@@ -37,6 +37,7 @@ public final class Plan implements AutoCloseable {
     private final @Nullable String warning;
 
     private final StepFile steps;
+    private final Recreations recreations;
 
     /// What became of the writes.
     private final StepFile result;
@@ -47,6 +48,7 @@ public final class Plan implements AutoCloseable {
             String option,
             @Nullable String warning,
             StepFile steps,
+            Recreations recreations,
             Path workDirectory)
             throws IOException {
         this.cluster = cluster;
@@ -54,6 +56,7 @@ public final class Plan implements AutoCloseable {
         this.option = option;
         this.warning = warning;
         this.steps = steps;
+        this.recreations = recreations;
         this.result = new StepFile(workDirectory);
     }
 
@@ -128,7 +131,8 @@ public final class Plan implements AutoCloseable {
     public void write(Progress progress) throws IOException, InterruptedException {
         progress.begin("writing", writes());
         try {
-            new Batches<>(new PlanWriter(cluster, result, progress))
+            recreations.begin(steps);
+            new Batches<>(new PlanWriter(cluster, recreations, result, progress))
                     .sendAll(steps.read(Verdict::isWrite));
         } catch (EtcdException e) {
             throw new IOException(
@@ -150,6 +154,10 @@ public final class Plan implements AutoCloseable {
                                 result.count(Verdict::isWrite),
                                 total(Verdict.ALREADY_BACK::equals),
                                 total(Verdict::isMiss) + total(Verdict.HEARTBEAT::equals)));
+        if (!recreations.isComplete()) {
+            out.println(
+                    "lattice: warning: revisions after the planning were compacted, so a key that was created and deleted again there has been restored");
+        }
         return total(Verdict::isMiss) == 0;
     }
 

@@ -9,6 +9,7 @@ import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
+import io.lattice.proto.peer.Committed;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.terminal.Progress;
@@ -21,17 +22,19 @@ import java.util.List;
 ///
 /// Each write is a nested transaction with its own guard, so a conflict affects only its key. A write
 /// that is sent again fails its guard. The key is then read, and counts as done if it has the wanted
-/// state.
+/// state. A restored key that [Recreations] finds only after its write is deleted again.
 final class PlanWriter implements Batches.Sender<KeyStep> {
     /// About what a guarded write adds to a request, apart from its key and its value.
     private static final int WRITE_BYTES = 48;
 
     private final EtcdClient cluster;
     private final Leases leases;
+    private final Recreations recreations;
     private final StepFile result;
     private final Progress progress;
 
-    PlanWriter(EtcdClient cluster, StepFile result, Progress progress) {
+    PlanWriter(EtcdClient cluster, Recreations recreations, StepFile result, Progress progress) {
+        this.recreations = recreations;
         this.cluster = cluster;
         this.leases = new Leases(cluster);
         this.result = result;
@@ -50,14 +53,17 @@ final class PlanWriter implements Batches.Sender<KeyStep> {
         for (KeyStep write : batch) {
             if (leases.isKnownToBeGone(write.lease())) {
                 settling.add(write.as(Verdict.LEASE_GONE));
+            } else if (recreations.includes(write)) {
+                settling.add(write.as(Verdict.CONFLICT));
             } else {
                 writes.add(write);
             }
         }
-        List<Boolean> applied = commit(writes);
+        Committed committed = commit(writes);
+        List<KeyStep> applied = new ArrayList<>();
         List<KeyStep> failed = new ArrayList<>();
         for (int i = 0; i < writes.size(); i++) {
-            (applied.get(i) ? settling : failed).add(writes.get(i));
+            (committed.held.get(i) ? applied : failed).add(writes.get(i));
         }
         List<ByteString> keys = failed.stream().map(KeyStep::key).toList();
         KeyHistory.Found now = new LiveHistory(cluster).find(keys, LiveHistory.NOW);
@@ -69,24 +75,51 @@ final class PlanWriter implements Batches.Sender<KeyStep> {
             for (KeyStep step : settling) {
                 settle(step, step.verdict());
             }
+            if (!applied.isEmpty()) {
+                settleApplied(applied, committed.revision);
+            }
         };
     }
 
-    /// Returns for each write whether its guard held.
-    private List<Boolean> commit(List<KeyStep> writes) throws IOException, InterruptedException {
+    private void settleApplied(List<KeyStep> writes, long revision)
+            throws IOException, InterruptedException {
+        recreations.readBefore(revision);
+        List<KeyStep> mistaken = new ArrayList<>();
+        for (KeyStep write : writes) {
+            if (recreations.includes(write)) {
+                mistaken.add(
+                        new KeyStep(Verdict.DELETE, write.key(), ByteString.EMPTY, 0, revision));
+                settle(write, Verdict.CONFLICT);
+            } else {
+                settle(write, write.verdict());
+            }
+        }
+        var _ = commit(mistaken);
+    }
+
+    /// The outcome of a transaction.
+    ///
+    /// @param held for each write, whether its guard held
+    private record Committed(long revision, List<Boolean> held) {}
+
+    private Committed commit(List<KeyStep> writes) throws IOException, InterruptedException {
         if (writes.isEmpty()) {
-            return List.of();
+            return new Committed(0, List.of());
         }
         if (writes.size() == 1) {
             // Without nesting, a single write fits even the tightest limits.
-            return List.of(cluster.kv(kv -> kv.txn(guarded(writes.getFirst()))).getSucceeded());
+            TxnResponse response = cluster.kv(kv -> kv.txn(guarded(writes.getFirst())));
+            return new Committed(
+                    response.getHeader().getRevision(), List.of(response.getSucceeded()));
         }
         TxnRequest.Builder all = TxnRequest.newBuilder();
         writes.forEach(write -> all.addSuccessBuilder().setRequestTxn(guarded(write)));
         TxnResponse response = cluster.kv(kv -> kv.txn(all.build()));
-        return response.getResponsesList().stream()
-                .map(nested -> nested.getResponseTxn().getSucceeded())
-                .toList();
+        return new Committed(
+                response.getHeader().getRevision(),
+                response.getResponsesList().stream()
+                        .map(nested -> nested.getResponseTxn().getSucceeded())
+                        .toList());
     }
 
     private static TxnRequest guarded(KeyStep write) {

@@ -24,10 +24,18 @@ final class Planner {
     private final LiveHistory present;
     private final Leases leases;
     private final Prefix prefix;
+    private final boolean includesLeased;
     private final StepFile plan;
     private final Progress progress;
 
-    Planner(KeyHistory past, EtcdClient cluster, Prefix prefix, StepFile plan, Progress progress) {
+    Planner(
+            KeyHistory past,
+            EtcdClient cluster,
+            Prefix prefix,
+            boolean includesLeased,
+            StepFile plan,
+            Progress progress) {
+        this.includesLeased = includesLeased;
         this.past = past;
         this.present = new LiveHistory(cluster);
         this.leases = new Leases(cluster);
@@ -56,7 +64,7 @@ final class Planner {
         }
         DeletedKeys deleted = new DeletedKeys(fingerprints.build());
         if (later != null && !deleted.isEmpty()) {
-            later.after(revision, deleted::noteLaterDeletion);
+            later.after(revision, (key, _) -> deleted.noteLaterDeletion(key));
         }
         progress.begin("planning", total);
         try (Sequence<KeyValue> changes = past.changedBy(prefix, revision)) {
@@ -98,25 +106,30 @@ final class Planner {
 
     private void bringBack(ByteString key, @Nullable KeyValue old, @Nullable KeyValue live)
             throws IOException, InterruptedException {
+        add(KeyStep.write(key, old, live), live, false);
+    }
+
+    /// Adds a write to the plan, unless it is needless, impossible or harmful.
+    private void add(KeyStep write, @Nullable KeyValue live, boolean conflicts)
+            throws IOException, InterruptedException {
         // A prefix within the heartbeats shows that the user means them.
         boolean heartbeat =
                 live != null
-                        && KubernetesKeys.isHeartbeat(key)
+                        && KubernetesKeys.isHeartbeat(write.key())
                         && !KubernetesKeys.isHeartbeat(prefix.start());
-        add(KeyStep.write(key, old, live), live, heartbeat ? Verdict.HEARTBEAT : null);
-    }
-
-    /// Adds a write to the plan, unless it is needless or impossible.
-    ///
-    /// @param objection the reason to leave the key alone, or null
-    private void add(KeyStep write, @Nullable KeyValue live, @Nullable Verdict objection)
-            throws IOException, InterruptedException {
         if (write.isReachedBy(live)) {
             plan.add(write.as(Verdict.ALREADY_BACK));
-        } else if (objection != null) {
-            plan.add(write.as(objection));
+        } else if (conflicts) {
+            plan.add(write.as(Verdict.CONFLICT));
+        } else if (heartbeat) {
+            plan.add(write.as(Verdict.HEARTBEAT));
+        } else if (leases.isGone(write.lease())) {
+            plan.add(write.as(Verdict.LEASE_GONE));
+        } else if (!includesLeased
+                && (write.lease() != 0 || (live != null && live.getLease() != 0))) {
+            plan.add(write.as(Verdict.LEASED));
         } else {
-            plan.add(leases.isGone(write.lease()) ? write.as(Verdict.LEASE_GONE) : write);
+            plan.add(write);
         }
     }
 
@@ -150,7 +163,7 @@ final class Planner {
                     boolean untouched =
                             Objects.equals(after.get(key), live) && !deleted.wasDeletedAgain(key);
                     KeyStep write = KeyStep.write(key, before.get(key), live);
-                    add(write, live, untouched ? null : Verdict.CONFLICT);
+                    add(write, live, !untouched);
                 }
                 progress.advance(changes.size());
             };

@@ -11,6 +11,10 @@ public record Prefix(String text) {
         return text.isEmpty() ? "all keys" : "the prefix \"%s\"".formatted(KeyText.of(start()));
     }
 
+    boolean covers(ByteString key) {
+        return text.isEmpty() || key.startsWith(start());
+    }
+
     /// Returns the first key of the range, as a request names it.
     ByteString start() {
         return text.isEmpty() ? EtcdClient.EDGE : ByteString.copyFromUtf8(text);

@@ -27,6 +27,7 @@ public final class Undo {
 
     private final EtcdClient cluster;
     private final Prefix prefix;
+    private final boolean includesLeased;
     private final Path workDirectory;
     private final Progress progress;
 
@@ -36,10 +37,21 @@ public final class Undo {
         Archive open() throws IOException;
     }
 
-    /// Prepares an undo of the keys with a prefix.
+    /// Prepares an undo of the keys with a prefix, except for those of living leases.
     ///
     /// @param workDirectory where the plan is kept
     public Undo(EtcdClient cluster, Prefix prefix, Path workDirectory, Progress progress) {
+        this(cluster, prefix, false, workDirectory, progress);
+    }
+
+    /// Prepares an undo that may also write keys of living leases, which can break locks.
+    public Undo(
+            EtcdClient cluster,
+            Prefix prefix,
+            boolean includesLeased,
+            Path workDirectory,
+            Progress progress) {
+        this.includesLeased = includesLeased;
         this.cluster = cluster;
         this.prefix = prefix;
         this.workDirectory = workDirectory;
@@ -143,7 +155,7 @@ public final class Undo {
                                 : "begins at " + Moments.format(earliest));
     }
 
-    private static Backup require(@Nullable Backup backup, String reason) throws IOException {
+    static Backup require(@Nullable Backup backup, String reason) throws IOException {
         if (backup == null) {
             throw new IOException(
                     reason
@@ -203,7 +215,9 @@ public final class Undo {
             throws IOException, InterruptedException {
         StepFile steps = new StepFile(workDirectory);
         try {
-            Planner planner = new Planner(past, cluster, prefix, steps, progress);
+            Recreations recreations =
+                    new Recreations(cluster, prefix, cluster.history().getRevision());
+            Planner planner = new Planner(past, cluster, prefix, includesLeased, steps, progress);
             if (goal instanceof Goal.Reverse) {
                 planner.reverse(revision, later);
             } else {
@@ -215,7 +229,7 @@ public final class Undo {
             String option =
                     (goal instanceof Goal.Reverse ? "--revision " : "--to-revision ") + revision;
             String warning = later == null ? null : later.warning();
-            return new Plan(cluster, title, option, warning, steps, workDirectory);
+            return new Plan(cluster, title, option, warning, steps, recreations, workDirectory);
         } catch (IOException | InterruptedException | RuntimeException e) {
             steps.close();
             throw e;

@@ -8,6 +8,9 @@ enum Verdict {
     ALREADY_BACK("done", "already back"),
     HEARTBEAT("heartbeat", "left alone, because Kubernetes keeps renewing them"),
     CONFLICT("conflict", "left alone, because others have changed them since"),
+    LEASED(
+            "leased",
+            "left alone, because a living lease may make them locks or registrations (lattice undo --include-leased writes them)"),
     LEASE_GONE("no lease", "left alone, because their lease is gone"),
     DENIED(
             "denied",
