@@ -13,11 +13,11 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.terminal.Progress;
 import io.lattice.server.terminal.ProgressBar;
+import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -183,7 +183,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             return at == null
                     ? new RestoreTarget.Latest()
                     : new RestoreTarget.Time(
-                            Moments.parse(at, ZonedDateTime.now(ZoneId.systemDefault())));
+                            Moments.parse(at, ZonedDateTime.now(LocalZone.of(environment))));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "--at: " + e.getMessage(), e);
         }

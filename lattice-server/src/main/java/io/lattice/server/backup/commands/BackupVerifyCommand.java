@@ -1,11 +1,15 @@
 package io.lattice.server.backup.commands;
 
+import com.google.common.collect.Lists;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.backup.restore.Prefetch;
 import io.lattice.server.backup.restore.Verification;
 import io.lattice.server.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +29,9 @@ import picocli.CommandLine.Spec;
             "The exit status is 1 if an object is damaged or missing."
         })
 final class BackupVerifyCommand implements Callable<Integer> {
+
+    /// How many tenants' listings are in memory together.
+    private static final int LISTED_TENANTS_MAX = 16;
 
     private final Map<String, String> environment;
 
@@ -46,20 +53,27 @@ final class BackupVerifyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         int problems = 0;
         try (Archive archive = source.open(environment)) {
-            for (String name : archive.tenants(tenant)) {
-                for (Timeline timeline : archive.timelines(name, null)) {
-                    problems += verify(archive, timeline);
+            for (List<String> names :
+                    Lists.partition(archive.tenants(tenant), LISTED_TENANTS_MAX)) {
+                List<Timeline> timelines =
+                        Task.map(names, name -> archive.timelines(name, null)).stream()
+                                .flatMap(List::stream)
+                                .toList();
+                try (Prefetch objects = Verification.prefetch(archive.store(), timelines)) {
+                    for (Timeline timeline : timelines) {
+                        problems += verify(archive, objects, timeline);
+                    }
                 }
             }
         }
         return problems == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
-    private int verify(Archive archive, Timeline timeline) throws IOException {
+    private int verify(Archive archive, Prefetch objects, Timeline timeline) throws IOException {
         PrintWriter err = spec.commandLine().getErr();
         Verification found;
         try (ProgressBar progress = new ProgressBar(err)) {
-            found = Verification.of(archive.store(), timeline, progress);
+            found = Verification.of(archive.store(), objects, timeline, progress);
         }
         found.problems().forEach(problem -> err.println("lattice: " + problem));
         spec.commandLine()

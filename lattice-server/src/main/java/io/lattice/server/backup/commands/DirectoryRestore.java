@@ -4,6 +4,7 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
 import io.lattice.server.backup.restore.Restore;
@@ -103,24 +104,11 @@ final class DirectoryRestore {
     private SequencedMap<String, Restore> planAll(List<String> names) throws IOException {
         SequencedMap<String, Restore> restores = new LinkedHashMap<>();
         SequencedMap<String, IOException> failures = new LinkedHashMap<>();
-        for (String name : names) {
-            List<Timeline> timelines = archive.timelines(name, choice.timelineId);
-            List<ErasureMark> erasures = ErasureMark.list(archive.store(), name);
-            ErasureMark erasure =
-                    choice.tenant != null
-                            ? null
-                            : archive.erasureBefore(name, timelines, erasures, target);
-            if (erasure != null) {
-                report.add(erasure.describe() + ", and is left out");
-                continue;
-            }
-            try {
-                restores.put(
-                        name,
-                        BackupRestoreCommand.plan(archive, name, timelines, target, progress));
-                BackupRestoreCommand.warnOf(erasures, progress);
-            } catch (IOException e) {
-                failures.put(name, e);
+        for (Planned planned : Task.map(names, this::plan)) {
+            switch (planned) {
+                case Erased(var erasure) -> report.add(erasure.describe() + ", and is left out");
+                case Found(var restore) -> restores.put(restore.timeline().tenant(), restore);
+                case Failed(var name, var cause) -> failures.put(name, cause);
             }
         }
         if (failures.isEmpty()) {
@@ -133,6 +121,35 @@ final class DirectoryRestore {
                         "%s. To restore only the other tenants, add --skip-tenant %s"
                                 .formatted(first.getMessage(), String.join(",", failures.keySet())),
                         first);
+    }
+
+    private sealed interface Planned {}
+
+    private record Erased(ErasureMark erasure) implements Planned {}
+
+    private record Found(Restore restore) implements Planned {}
+
+    private record Failed(String tenant, IOException cause) implements Planned {}
+
+    /// Plans one tenant. It runs for many at a time.
+    private Planned plan(String name) throws IOException {
+        List<Timeline> timelines = archive.timelines(name, choice.timelineId);
+        List<ErasureMark> erasures = ErasureMark.list(archive.store(), name);
+        ErasureMark erasure =
+                choice.tenant != null
+                        ? null
+                        : archive.erasureBefore(name, timelines, erasures, target);
+        if (erasure != null) {
+            return new Erased(erasure);
+        }
+        try {
+            Restore restore = BackupRestoreCommand.plan(archive, name, timelines, target, progress);
+            restore.readHeaders();
+            BackupRestoreCommand.warnOf(erasures, progress);
+            return new Found(restore);
+        } catch (IOException e) {
+            return new Failed(name, e);
+        }
     }
 
     /// Adds the catalog to the first group. Without it, the default tenant would admit the clients of

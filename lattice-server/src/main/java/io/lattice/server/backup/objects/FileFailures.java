@@ -1,9 +1,12 @@
 package io.lattice.server.backup.objects;
 
+import com.google.common.base.Throwables;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
 
 /// Explains failures of file operations. Several of Java's exceptions name only the file.
 public final class FileFailures {
@@ -18,5 +21,18 @@ public final class FileFailures {
             case FileSystemException e when e.getReason() != null -> e.getReason();
             default -> failure.getMessage() != null ? failure.getMessage() : failure.toString();
         };
+    }
+
+    /// Throws an exception that names an option and its path, if a failure is due to a full disk.
+    public static void throwIfFull(Exception failure, String option, Path path) throws IOException {
+        String text = String.valueOf(Throwables.getRootCause(failure).getMessage());
+        for (String reason : List.of("No space left on device", "Disk quota exceeded")) {
+            if (text.contains(reason)) {
+                throw new IOException(
+                        "%s: found %s, which ran full (%s); allowed a place with room for three times the stored data, plus 100 MB"
+                                .formatted(option, path, reason),
+                        failure);
+            }
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.backup.RestoredState;
@@ -83,6 +84,7 @@ public final class DataDirectory {
             }
         } catch (IOException | RuntimeException e) {
             FileTrees.delete(existed ? staging : directory);
+            FileFailures.throwIfFull(e, "--data-dir", directory);
             throw e;
         }
         for (Path state : FileTrees.list(staging)) {
@@ -112,11 +114,13 @@ public final class DataDirectory {
             Progress progress)
             throws IOException {
         MessageDigest origin = SnapshotFile.sha256();
-        try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults())) {
+        try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults());
+                Prefetch objects = Restore.prefetch(tenants)) {
             for (Restore tenant : tenants) {
                 Restore.Result result =
                         tenant.into(
                                 database,
+                                objects,
                                 directory.resolveSibling("snapshot"),
                                 tenant.revision(),
                                 bump,

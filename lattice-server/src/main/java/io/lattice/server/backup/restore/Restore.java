@@ -1,5 +1,6 @@
 package io.lattice.server.backup.restore;
 
+import com.google.common.collect.Iterables;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.store.BackupMark;
@@ -13,6 +14,7 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Task;
 import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.SnapshotFile;
@@ -41,6 +43,7 @@ public final class Restore {
     private final Timeline timeline;
     private final Point point;
     private @Nullable Provenance provenance;
+    private @Nullable BackupMark mark;
 
     Restore(ObjectStore store, Timeline timeline, Point point) {
         this.store = store;
@@ -154,6 +157,24 @@ public final class Restore {
                 .orElse(null);
     }
 
+    /// Prepares to download what some restores of one backup will read, one after the other.
+    static Prefetch prefetch(List<Restore> restores) throws IOException {
+        List<Iterable<Prefetch.Wanted>> objects =
+                Task.map(restores, restore -> restore.objects(restore.revision()));
+        return new Prefetch(restores.getFirst().store, Iterables.concat(objects));
+    }
+
+    /// Reads and keeps the headers that later calls need. Many restores can do that in parallel.
+    public void readHeaders() throws IOException {
+        var _ = provenance();
+        var _ = mark();
+    }
+
+    private Iterable<Prefetch.Wanted> objects(long readable) throws IOException {
+        Plan plan = plan(timeline, readable);
+        return Prefetch.wanted(timeline, Iterables.concat(List.of(plan.base), plan.segments));
+    }
+
     /// Adds the tenant to a store that is not serving.
     ///
     /// @param snapshot the path for a temporary file with the size of the tenant's data
@@ -161,9 +182,23 @@ public final class Restore {
     /// @param bump the amount by which to raise the revision
     Result into(RocksStore database, Path snapshot, long readable, long bump, Progress progress)
             throws IOException {
+        try (Prefetch objects = new Prefetch(store, objects(readable))) {
+            return into(database, objects, snapshot, readable, bump, progress);
+        }
+    }
+
+    /// Adds the tenant to a store, with downloads that it shares with other restores.
+    Result into(
+            RocksStore database,
+            Prefetch objects,
+            Path snapshot,
+            long readable,
+            long bump,
+            Progress progress)
+            throws IOException {
         int keyspace = StandaloneManifest.keyspace(timeline.id().tenant());
         HistoryWriter writer = new HistoryWriter(database, keyspace);
-        Downloaded downloaded = download(snapshot, readable, progress);
+        Downloaded downloaded = download(objects, snapshot, readable, progress);
         Plan plan = downloaded.plan;
         KeyspaceRestore.Loaded loaded;
         try (SnapshotFile file = SnapshotFile.open(snapshot)) {
@@ -179,7 +214,16 @@ public final class Restore {
         }
         // Alarms concern the members and the disks of the old cluster.
         HistoryReplay replay = new HistoryReplay(writer, loaded.counters().withAlarms(List.of()));
-        Link end = replay(downloaded, replay, progress);
+        HistorySink compacting =
+                record -> {
+                    replay.accept(record);
+                    if (record.hasBoundary()) {
+                        writer.compactIfGrown(
+                                Math.min(record.getBoundary().getCompactRevision(), readable),
+                                loaded.droppedUpTo());
+                    }
+                };
+        Link end = replay(objects, downloaded, compacting, progress);
         Keyspace state = replay.end();
         state =
                 KeyspaceRestore.raised(
@@ -187,6 +231,8 @@ public final class Restore {
         state =
                 state.withResidence(Residence.newBuilder().setTenantId(tenantId()).build())
                         .withBackup(mark());
+        // Compacted history would count against the tenant's quota when the node starts.
+        writer.compact(state.compactRevision(), loaded.droppedUpTo());
         writer.finish(state, loaded.droppedUpTo());
         return new Result(
                 state,
@@ -201,34 +247,41 @@ public final class Restore {
     /// Returns the mark by which the restored cluster can show that it descends from this backup. Nodes
     /// that restore from a growing backup get different marks, until their leader first replaces it.
     private BackupMark mark() throws IOException {
-        return BackupMark.newBuilder()
-                .setSource(
-                        BackupMark.Source.newBuilder()
-                                .setTimeline(timeline.id().id())
-                                .setSequence(timeline.objects().last().sequence())
-                                .setKeyId(store.keyId()))
-                .addAllSetbacks(new Points(store, timeline).setbacks())
-                .build();
+        if (mark != null) {
+            return mark;
+        }
+        mark =
+                BackupMark.newBuilder()
+                        .setSource(
+                                BackupMark.Source.newBuilder()
+                                        .setTimeline(timeline.id().id())
+                                        .setSequence(timeline.objects().last().sequence())
+                                        .setKeyId(store.keyId()))
+                        .addAllSetbacks(new Points(store, timeline).setbacks())
+                        .build();
+        return mark;
     }
 
     /// A plan whose base is verified.
     ///
     /// @param usable the timeline without the bases that were found damaged
-    private record Downloaded(Plan plan, Link link, Timeline usable) {}
+    /// @param intended the base that the plan had at first
+    private record Downloaded(Plan plan, Link link, Timeline usable, ObjectName.Base intended) {}
 
-    private Downloaded download(Path snapshot, long readable, Progress progress)
+    private Downloaded download(Prefetch objects, Path snapshot, long readable, Progress progress)
             throws IOException {
         Timeline usable = timeline;
         Plan plan = plan(usable, readable);
+        ObjectName.Base intended = plan.base;
         BadObjectException first = null;
         while (true) {
             progress.begin(
                     "reading the base of " + timeline.id().tenant(),
                     timeline.bytes(List.of(plan.base)));
             try (OutputStream out = Files.newOutputStream(snapshot)) {
-                InputStream object = progress.counting(store.open(timeline.id().path(plan.base)));
+                InputStream object = progress.counting(objects.open(timeline.id().path(plan.base)));
                 return new Downloaded(
-                        plan, Bases.read(object, timeline.id(), plan.base, out), usable);
+                        plan, Bases.read(object, timeline.id(), plan.base, out), usable, intended);
             } catch (BadObjectException e) {
                 first = first == null ? e : first;
                 usable = usable.without(List.of(plan.base));
@@ -242,22 +295,45 @@ public final class Restore {
     }
 
     /// Replays the segments up to the point, and returns the link of the last.
-    private Link replay(Downloaded from, HistoryReplay replay, Progress progress)
+    private Link replay(Prefetch objects, Downloaded from, HistorySink replay, Progress progress)
             throws IOException {
-        progress.begin("replaying " + timeline.id().tenant(), timeline.bytes(from.plan.segments));
-        Link link = from.link;
-        for (ObjectName.Segment segment : from.plan.segments) {
+        List<ObjectName.Segment> all = from.plan.segments;
+        progress.begin("replaying " + timeline.id().tenant(), timeline.bytes(all));
+        // The segments up to a damaged base are not among the prepared downloads.
+        List<ObjectName.Segment> detour =
+                all.stream().takeWhile(it -> it.sequence() <= from.intended.sequence()).toList();
+        Link link;
+        try (Prefetch earlier = new Prefetch(store, timeline, detour)) {
+            link = replaySegments(earlier, detour, from.link, from.usable, replay, progress);
+        }
+        return replaySegments(
+                objects,
+                all.subList(detour.size(), all.size()),
+                link,
+                from.usable,
+                replay,
+                progress);
+    }
+
+    private Link replaySegments(
+            Prefetch objects,
+            List<ObjectName.Segment> segments,
+            Link predecessor,
+            Timeline usable,
+            HistorySink replay,
+            Progress progress)
+            throws IOException {
+        Link link = predecessor;
+        for (ObjectName.Segment segment : segments) {
             try {
-                InputStream object = progress.counting(store.open(timeline.id().path(segment)));
+                InputStream object = progress.counting(objects.open(timeline.id().path(segment)));
                 HistorySink sink =
                         segment.revision() <= point.revision()
                                 ? replay
                                 : record -> replayPart(record, replay);
                 link = Segments.read(object, timeline.id(), segment, link, sink);
             } catch (BadObjectException e) {
-                throw new Points(store, from.usable)
-                        .without(segment)
-                        .unrestorable(e, point.revision());
+                throw new Points(store, usable).without(segment).unrestorable(e, point.revision());
             }
         }
         return link;
@@ -265,7 +341,7 @@ public final class Restore {
 
     /// Replays a record of a segment that ends after the point. The users and the compaction at the
     /// segment's end come too late.
-    private void replayPart(HistoryRecord record, HistoryReplay replay) throws IOException {
+    private void replayPart(HistoryRecord record, HistorySink replay) throws IOException {
         switch (record.getKindCase()) {
             case CHANGE -> {
                 if (record.getChange().getRevision() <= point.revision()) {

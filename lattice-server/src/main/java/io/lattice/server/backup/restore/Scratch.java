@@ -1,5 +1,6 @@
 package io.lattice.server.backup.restore;
 
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.Closeable;
 import java.io.IOException;
@@ -40,6 +41,15 @@ public final class Scratch implements Closeable {
                     "--work-dir: found %s; allowed a directory that can be written"
                             .formatted(parent));
         }
+        try {
+            return create(parent);
+        } catch (IOException e) {
+            FileFailures.throwIfFull(e, "--work-dir", parent);
+            throw e;
+        }
+    }
+
+    private static Scratch create(Path parent) throws IOException {
         Path directory = Files.createTempDirectory(parent.toRealPath(), PREFIX);
         OWN.add(directory);
         // The lock file gets its name only once it is locked.

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
@@ -52,6 +53,7 @@ public final class ScratchCopy implements Closeable {
                     scratch, StateStore.open(database, StoreOptions.defaults()), keyspace);
         } catch (IOException | RuntimeException e) {
             scratch.close();
+            FileFailures.throwIfFull(e, "--work-dir", workDirectory);
             throw e;
         }
     }
@@ -87,6 +89,9 @@ public final class ScratchCopy implements Closeable {
             }
             FileTrees.sync(unfinished);
             FileTrees.moveOver(unfinished, file.toAbsolutePath());
+        } catch (IOException e) {
+            FileFailures.throwIfFull(e, "--output", file);
+            throw e;
         } finally {
             Files.deleteIfExists(unfinished);
         }

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.restore;
 
+import com.google.common.collect.Iterables;
 import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
@@ -27,6 +28,25 @@ public record Verification(List<String> problems, List<Timeline.Span> spans) {
     /// Reads and checks all objects of a timeline.
     public static Verification of(ObjectStore store, Timeline timeline, Progress progress)
             throws IOException {
+        try (Prefetch objects = prefetch(store, List.of(timeline))) {
+            return of(store, objects, timeline, progress);
+        }
+    }
+
+    /// Prepares to download all objects of some timelines, which are then verified in that order.
+    public static Prefetch prefetch(ObjectStore store, List<Timeline> timelines) {
+        return new Prefetch(
+                store,
+                Iterables.concat(
+                        timelines.stream()
+                                .map(timeline -> Prefetch.wanted(timeline, timeline.objects()))
+                                .toList()));
+    }
+
+    /// Checks a timeline whose objects a [#prefetch] downloads.
+    public static Verification of(
+            ObjectStore store, Prefetch objects, Timeline timeline, Progress progress)
+            throws IOException {
         TimelineId id = timeline.id();
         List<String> problems = new ArrayList<>();
         List<ObjectName> damaged = new ArrayList<>();
@@ -34,7 +54,7 @@ public record Verification(List<String> problems, List<Timeline.Span> spans) {
         progress.begin("verifying " + id.tenant(), timeline.bytes(timeline.objects()));
         for (ObjectName name : timeline.objects()) {
             try {
-                links.put(name, read(store, timeline, name, links, progress));
+                links.put(name, read(store, objects, timeline, name, links, progress));
             } catch (BadObjectException e) {
                 problems.add(String.valueOf(e.getMessage()));
                 damaged.add(name);
@@ -46,6 +66,7 @@ public record Verification(List<String> problems, List<Timeline.Span> spans) {
 
     private static Link read(
             ObjectStore store,
+            Prefetch objects,
             Timeline timeline,
             ObjectName name,
             Map<ObjectName, Link> links,
@@ -55,7 +76,7 @@ public record Verification(List<String> problems, List<Timeline.Span> spans) {
         return switch (name) {
             case ObjectName.Base base ->
                     Bases.read(
-                            progress.counting(store.open(id.path(name))),
+                            progress.counting(objects.open(id.path(name))),
                             id,
                             base,
                             OutputStream.nullOutputStream());
@@ -76,7 +97,7 @@ public record Verification(List<String> problems, List<Timeline.Span> spans) {
                                     .orElse(expected);
                 }
                 yield Segments.read(
-                        progress.counting(store.open(id.path(name))),
+                        progress.counting(objects.open(id.path(name))),
                         id,
                         segment,
                         expected,

@@ -26,9 +26,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +77,40 @@ class RestoreTest {
                     .getValue()
                     .toStringUtf8();
         }
+    }
+
+    @Test
+    void compactedHistoryTakesNoSpaceUnlessItMustStayReadable() throws IOException {
+        backup.base();
+        Random random = new Random(1);
+        byte[] value = new byte[750_000];
+        for (int revision = 2; revision <= 45; revision++) {
+            random.nextBytes(value);
+            backup.driver.apply(command(put("k", Base64.getEncoder().encodeToString(value))));
+            backup.driver.apply(compact(revision));
+            backup.segment();
+        }
+        Path data = root.resolve("compacted");
+
+        DataDirectory.restore(
+                data, Map.of("g1", List.of(backup.plan(LATEST))), null, 0, Progress.NONE);
+
+        try (Stream<Path> files = Files.walk(data)) {
+            assertThat(files.mapToLong(file -> file.toFile().length()).sum()).isLessThan(5 << 20);
+        }
+        try (ScratchCopy copy = backup.archive.copy(backup.plan(LATEST), 10, Progress.NONE)) {
+            var old = range("k").toBuilder().setRevision(10).build();
+            assertThat(new QueryExecutor(copy.view()).range(KEYSPACE, old).getKvs(0).getVersion())
+                    .isEqualTo(9);
+        }
+    }
+
+    @Test
+    void aFullWorkDirectoryIsNamed() {
+        ScratchCopy.Maker full = (_, _) -> Files.write(Path.of("/dev/full"), new byte[1]);
+
+        assertThatThrownBy(() -> ScratchCopy.make(root, KEYSPACE, full))
+                .hasMessageStartingWith("--work-dir: found %s, which ran full", root);
     }
 
     @Test
