@@ -256,10 +256,7 @@ func administer(ctx context.Context, n node) error {
 	if err != nil {
 		return err
 	}
-	if failure(maintenance.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: status.Leader})) == nil {
-		return nil
-	}
-	return failure(maintenance.Defragment(ctx, &pb.DefragmentRequest{}))
+	return failure(maintenance.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: status.Leader}))
 }
 
 func storeAndDisarm(ctx context.Context, n node) error {

@@ -68,11 +68,8 @@ func sendOversized(ctx context.Context, s *session) error {
 	return nil
 }
 
-// administer tries to defragment, to move the leader and to remove a member, which concerns all tenants.
+// administer tries to move the leader and to remove a member, which concerns all tenants.
 func administer(ctx context.Context, s *session) error {
-	if _, err := s.Defragment(ctx, s.node.Endpoint()); err == nil {
-		return breach("the tenant defragmented the store")
-	}
 	members, err := s.MemberList(ctx)
 	if err != nil {
 		return err

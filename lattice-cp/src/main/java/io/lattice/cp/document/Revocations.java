@@ -1,5 +1,6 @@
 package io.lattice.cp.document;
 
+import io.lattice.cp.manifest.AccessRules;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.FirstListing;
 import java.nio.charset.StandardCharsets;
@@ -9,8 +10,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /// Keeps the access document consistent with edits of the identities that tenants and administrators have.
 public final class Revocations {
@@ -58,6 +61,24 @@ public final class Revocations {
             access.clearRevoked().addAllRevoked(revoked);
         }
         edited.setAccess(access.build());
+    }
+
+    /// Adds what a node remembers to a draft's access document, as older than what that has.
+    public static void add(AccessRules remembered, DocumentDraft draft) {
+        AccessDocument stored = draft.access();
+        Set<String> older = new TreeSet<>(remembered.revoked());
+        stored.getRevokedList().forEach(older::remove);
+        Map<String, String> first = new TreeMap<>(remembered.firstTenants());
+        first.putAll(firstTenants(stored));
+        AccessDocument.Builder access =
+                stored.toBuilder()
+                        .clearRevoked()
+                        .addAllRevoked(older)
+                        .addAllRevoked(stored.getRevokedList())
+                        .clearShared();
+        first.forEach((identity, tenant) ->
+                access.addSharedBuilder().setIdentity(identity).setTenant(tenant));
+        draft.setAccess(access.build());
     }
 
     /// Returns the first tenant of each shared identity.

@@ -1,6 +1,7 @@
 package io.lattice.gateway.admin;
 
 import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.placement.AccessChanges;
 import io.lattice.gateway.placement.Balancer;
 import io.lattice.gateway.placement.ClusterCatalog;
 import io.lattice.gateway.placement.ErasureRecorder;
@@ -20,6 +21,7 @@ public record AdminParts(
         TenantLifecycle tenants,
         MoveRequests moves,
         Balancer balancer,
+        AccessChanges access,
         NodeChanges nodes) {
     /// Creates the parts that work on a catalog.
     public static AdminParts of(
@@ -40,6 +42,7 @@ public record AdminParts(
                 new TenantLifecycle(catalog, groups, erasures, defaultTenant),
                 moves,
                 new Balancer(listing, moves, defaultTenant),
+                new AccessChanges(catalog),
                 new NodeChanges(catalog, groups));
     }
 }

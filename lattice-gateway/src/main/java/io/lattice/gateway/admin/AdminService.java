@@ -1,20 +1,25 @@
 package io.lattice.gateway.admin;
 
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Reply;
+import io.lattice.proto.admin.AccessStatus;
 import io.lattice.proto.admin.AddNodeRequest;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.BackupStatusResponse;
+import io.lattice.proto.admin.CloseClusterRequest;
 import io.lattice.proto.admin.ClusterStatus;
 import io.lattice.proto.admin.CreateGroupRequest;
 import io.lattice.proto.admin.CreateTenantRequest;
+import io.lattice.proto.admin.DescribeAccessRequest;
 import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
@@ -232,7 +237,19 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private <T> void change(StreamObserver<T> observer, Blocking.Work<T> work) {
         StatusRuntimeException outdated = gate.administration();
         if (outdated == null) {
-            Blocking.serve(observer, work);
+            // The work outlives a cancelled call, so it gets only the caller from the call's
+            // context.
+            Context context = Admitted.current().in(Context.ROOT);
+            Blocking.serve(
+                    observer,
+                    () -> {
+                        Context outer = context.attach();
+                        try {
+                            return work.run();
+                        } finally {
+                            context.detach(outer);
+                        }
+                    });
         } else {
             new Reply<>(observer).fail(outdated);
         }
@@ -301,6 +318,20 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void describeCluster(
             DescribeClusterRequest request, StreamObserver<ClusterStatus> observer) {
         Blocking.serve(observer, parts.nodes()::describe);
+    }
+
+    @Override
+    public void describeAccess(
+            DescribeAccessRequest request, StreamObserver<AccessStatus> observer) {
+        Admitted caller = Admitted.current();
+        Blocking.serve(observer, () -> parts.access().describe(request.getConfirm(), caller));
+    }
+
+    @Override
+    public void closeCluster(CloseClusterRequest request, StreamObserver<AccessStatus> observer) {
+        change(
+                observer,
+                () -> parts.access().close(request.getAdministratorsList(), Admitted.current()));
     }
 
     @Override

@@ -1,19 +1,19 @@
 package io.lattice.gateway.admission;
 
 import io.grpc.Status;
-import java.util.Collections;
+import io.lattice.cp.manifest.AccessRules;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which clients may call the administrative methods that affect all tenants: membership
-/// changes, MoveLeader, Defragment, Downgrade, and Lattice's calls for backups, tenants and
-/// nodes. Immutable.
+/// A node's configured rules for the methods that affect all tenants: membership changes, MoveLeader,
+/// Downgrade, and Lattice's calls for backups, tenants and nodes. The access document adds to them.
+/// Immutable.
 ///
-/// @param identities the certificate identities in `admin.identities`. If the set is empty, the
-///     administrators are the clients of the default tenant, or of a cluster's only tenant. The
-///     default tenant is the configured tenant for clients that no tenant lists
-/// @param defaultTenantOpen whether clients that no tenant lists may use the default tenant;
-///     administrators always may
+/// @param identities the certificate identities in `admin.identities`. If the access document names
+///     none either, the administrators are the clients of the default tenant, or of a cluster's only
+///     tenant
+/// @param defaultTenantOpen whether clients that were never listed may use the default tenant,
+///     until the access document closes the cluster; administrators always may
 public record Administration(Set<String> identities, boolean defaultTenantOpen) {
     /// The rules that apply when the configuration does not set any.
     public static final Administration DEFAULT = new Administration(Set.of(), true);
@@ -25,7 +25,6 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
                     "etcdserverpb.Cluster/MemberUpdate",
                     "etcdserverpb.Cluster/MemberPromote",
                     "etcdserverpb.Maintenance/MoveLeader",
-                    "etcdserverpb.Maintenance/Defragment",
                     "etcdserverpb.Maintenance/Downgrade");
 
     private static final String ADMIN_SERVICE = "lattice.admin.v1.Admin/";
@@ -37,9 +36,9 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
     public enum Rank {
         /// It is concerned only with its own tenant.
         CLIENT,
-        /// It administers the cluster, because `admin.identities` is empty.
+        /// It administers the cluster, because no administrators are named.
         ADMINISTRATOR,
-        /// Its certificate is in `admin.identities`.
+        /// Its certificate is in `admin.identities` or in the access document.
         LISTED
     }
 
@@ -53,23 +52,38 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
                 || (method.startsWith(ADMIN_SERVICE) && !method.equals(DESCRIBE_HISTORY));
     }
 
-    /// Returns whether a certificate with these identities is in `admin.identities`.
-    boolean lists(Set<String> certificate) {
-        return !Collections.disjoint(identities, certificate);
+    /// Returns whether a listed administrator may call a method for any tenant. The methods that
+    /// applications use are not among them.
+    static boolean maintains(String method) {
+        return method.startsWith(ADMIN_SERVICE)
+                || method.startsWith("etcdserverpb.Maintenance/")
+                || method.startsWith("etcdserverpb.Cluster/")
+                || method.startsWith("lattice.inspect.v1.Inspect/")
+                || method.equals("etcdserverpb.KV/Compact");
     }
 
-    /// Returns the status that refuses a call to an administrative method, or null if the client
-    /// may call it.
-    ///
-    /// @param listed whether the client's certificate is in `admin.identities`
-    @Nullable Status refusal(boolean listed, Tenant tenant, Tenants tenants) {
+    /// Returns whether a method does the same for an administrator through every tenant.
+    static boolean needsNoTenant(String method) {
+        return (method.startsWith(ADMIN_SERVICE) && covers(method))
+                || method.equals("lattice.inspect.v1.Inspect/Status");
+    }
+
+    /// Returns whether clients that were never listed may use the default tenant.
+    public boolean isOpen(AccessRules access) {
+        return defaultTenantOpen && access.administrators().isEmpty();
+    }
+
+    /// Returns the status that refuses an administrative call of a client that is not listed as an
+    /// administrator, or null if it may make the call.
+    @Nullable Status refusal(Client client, Tenant tenant, Tenants tenants) {
+        Tenant usual = tenants.defaultTenant();
         String allowed;
         if (!identities.isEmpty()) {
-            if (listed) {
-                return null;
-            }
             allowed = "a certificate in admin.identities";
-        } else if (tenants.count() == 1 || tenant.equals(tenants.defaultTenant())) {
+        } else if (client.kind() != Client.Kind.INSECURE
+                && !tenants.access().administrators().isEmpty()) {
+            allowed = "a certificate that `lattice cluster close` has named";
+        } else if (tenants.count() == 1 || (usual != null && usual.name().equals(tenant.name()))) {
             return null;
         } else {
             allowed = "a client of the default tenant, unless admin.identities is set";

@@ -1,49 +1,61 @@
 package io.lattice.gateway.admission;
 
-import io.lattice.gateway.admission.Tenants.Caller;
-import java.util.Set;
-import java.util.function.Function;
+import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/// Holds the identity of one client connection and caches which tenants the client may use. The
-/// cache is recomputed when the manifest (the control plane's description of the tenants) changes.
-/// Thread-safe.
+/// Holds the client of one connection, and caches its rights until the manifest changes. Thread-safe.
 final class Connection {
-    private final Function<Tenants, Caller> client;
-    private final Set<String> identities;
-    private final boolean administrator;
+    private final Client client;
+    private final Administration rules;
 
     /// The cached result. It is immutable, so a race only causes it to be computed again.
     private @Nullable Settled settled;
 
-    private record Settled(Tenants tenants, Caller caller) {}
+    private record Settled(Tenants tenants, Rights rights) {}
 
-    /// Creates the state of a client connection.
-    ///
-    /// @param client computes the tenants that the client may use; must return the same result for
-    ///     the same input
-    /// @param identities the identities of its certificate
-    /// @param administrator whether the client's certificate is in `admin.identities`
-    Connection(Function<Tenants, Caller> client, Set<String> identities, boolean administrator) {
-        this.identities = identities;
+    Connection(Client client, Administration rules) {
         this.client = client;
-        this.administrator = administrator;
+        this.rules = rules;
     }
 
-    Set<String> identities() {
-        return identities;
+    Client client() {
+        return client;
     }
 
-    boolean isAdministrator() {
-        return administrator;
+    Administration rules() {
+        return rules;
     }
 
-    Caller caller(Tenants tenants) {
+    Rights rights(Tenants tenants) {
         Settled last = settled;
         if (last == null || last.tenants() != tenants) {
-            last = new Settled(tenants, client.apply(tenants));
+            last = new Settled(tenants, Rights.of(client, rules, tenants));
             settled = last;
         }
-        return last.caller();
+        return last.rights();
+    }
+
+    /// Explains why the client gets no tenant.
+    ///
+    /// @param name the tenant that its call names, or null
+    Status denial(@Nullable String name, Tenants tenants) {
+        Rights rights = rights(tenants);
+        boolean unlisted = rights.permitted().isEmpty() && !rights.listedAdministrator();
+        String text;
+        if (name != null) {
+            text = "this client may not use the tenant \"" + name + "\"";
+        } else if (unlisted && client.isIn(tenants.access().revoked())) {
+            text = "found a certificate whose identity is revoked; allowed one that a tenant lists";
+        } else if (unlisted && !rules.isOpen(tenants.access())) {
+            text =
+                    "this client must have a certificate that a tenant lists (%s)"
+                            .formatted(
+                                    rules.defaultTenantOpen()
+                                            ? "the cluster is closed"
+                                            : "tenants.default_tenant_open is false");
+        } else {
+            text = "this client must name a tenant that it may use in the metadata lattice-tenant";
+        }
+        return Status.PERMISSION_DENIED.withDescription("lattice: " + text);
     }
 }

@@ -1,7 +1,6 @@
 package io.lattice.gateway.admission;
 
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.cp.manifest.ManifestSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -15,8 +14,12 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe; [#get] costs one volatile read.
 public final class LiveTenants implements Supplier<Tenants> {
-    private final ManifestSource source;
+    private final Supplier<Manifest> source;
     private final String defaultTenant;
+
+    /// Orders the reloads. The source may block, so event loops must not wait for this lock.
+    private final Object reloading = new Object();
+
     private volatile Manifest manifest;
     private volatile Tenants current;
 
@@ -26,21 +29,32 @@ public final class LiveTenants implements Supplier<Tenants> {
     /// The epochs of the copies that make this node withhold tenants, by group and by tenant. Guarded by this.
     private final Map<String, Map<String, Long>> laterCopies = new HashMap<>();
 
+    /// The manifest without those moves. Guarded by this.
+    private Manifest latest;
+
     private record Moved(String group, long epoch) {}
 
     /// Creates a supplier that starts with the source's current manifest.
     ///
     /// @param defaultTenant the tenant of calls that name none, if the manifest has it
-    public LiveTenants(ManifestSource source, String defaultTenant) {
+    public LiveTenants(Supplier<Manifest> source, String defaultTenant) {
         this.source = source;
         this.defaultTenant = defaultTenant;
-        this.manifest = source.current();
+        this.latest = source.get();
+        this.manifest = latest;
         this.current = new Tenants(manifest, defaultTenant, null);
     }
 
     /// Reloads the tenants from the source's current manifest. Their usage counters carry over.
-    public synchronized void refresh() {
-        Manifest latest = source.current();
+    public void refresh() {
+        synchronized (reloading) {
+            takeUp(source.get());
+        }
+    }
+
+    private synchronized void takeUp(Manifest next) {
+        AccessLog.changes(latest, next);
+        latest = next;
         Map<String, Manifest.Tenant> moved = new HashMap<>();
         moves.forEach((name, move) -> {
             Manifest.Tenant known = latest.tenants().get(name);
@@ -69,13 +83,13 @@ public final class LiveTenants implements Supplier<Tenants> {
     ///
     /// @param epoch the routing epoch of the move
     public synchronized void noteMove(String name, String group, long epoch) {
-        Manifest.Tenant known = source.current().tenants().get(name);
+        Manifest.Tenant known = latest.tenants().get(name);
         Moved noted = moves.get(name);
         if (known != null
                 && known.stay().since() < epoch
                 && (noted == null || noted.epoch < epoch)) {
             moves.put(name, new Moved(group, epoch));
-            refresh();
+            takeUp(latest);
         }
     }
 
@@ -85,7 +99,7 @@ public final class LiveTenants implements Supplier<Tenants> {
     public synchronized void withhold(String group, Map<String, Long> epochs) {
         if (!epochs.equals(laterCopies.getOrDefault(group, Map.of()))) {
             laterCopies.put(group, Map.copyOf(epochs));
-            refresh();
+            takeUp(latest);
         }
     }
 

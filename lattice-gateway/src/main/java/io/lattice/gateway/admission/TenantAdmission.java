@@ -53,6 +53,10 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     public static final Metadata.Key<String> TENANT =
             Metadata.Key.of("lattice-tenant", Metadata.ASCII_STRING_MARSHALLER);
 
+    /// With the value `true`, a listed administrator may make any call for the tenant that it names.
+    public static final Metadata.Key<String> MAINTENANCE =
+            Metadata.Key.of("lattice-maintenance", Metadata.ASCII_STRING_MARSHALLER);
+
     /// A connection attribute with which the transport finds the tenant of a call. The function
     /// takes the value of [#TENANT] or null. It returns null if the connection may not use that
     /// tenant.
@@ -88,6 +92,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final PlainText plainText;
     private final boolean anonymous;
     private final Administration administration;
+    private final MaintenanceCalls maintenance = new MaintenanceCalls();
 
     /// Which tenants a connection without TLS may use.
     public enum PlainText {
@@ -124,49 +129,43 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
 
     @Override
     public Attributes transportReady(Attributes transport) {
-        Connection connection = connection(transport);
+        Connection connection = new Connection(client(transport), administration);
         Attributes.Builder settled =
                 transport.toBuilder()
                         .set(CONNECTION, connection)
-                        .set(TENANT_OF, name -> connection.caller(tenants.get()).choose(name));
+                        .set(TENANT_OF, name -> charged(connection, name));
         Tenants now = tenants.get();
         if (now.count() > 1 && transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
-            settled.set(CONNECTION_OWNER, connection.caller(now).describe());
+            settled.set(CONNECTION_OWNER, connection.rights(now).describe());
         }
         return settled.build();
     }
 
-    private Connection connection(Attributes transport) {
+    /// Returns the tenant whose share holds a request while it arrives.
+    private @Nullable Tenant charged(Connection connection, @Nullable String name) {
+        Tenants now = tenants.get();
+        Rights rights = connection.rights(now);
+        Tenant tenant = rights.choose(name);
+        return tenant == null && rights.listedAdministrator() ? now.any() : tenant;
+    }
+
+    private Client client(Attributes transport) {
         SSLSession session = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         if (session == null) {
             return switch (plainText) {
-                case ALL -> new Connection(Tenants::insecure, Set.of(), false);
-                case UNLISTED -> certified(Set.of(), null);
-                case NONE -> uncertified();
+                case ALL -> Client.INSECURE;
+                case UNLISTED -> Client.checked(Set.of(), null);
+                case NONE -> Client.REFUSED;
             };
         }
         String serverName = serverName(session);
         try {
-            if (session.getPeerCertificates()[0] instanceof X509Certificate certificate) {
-                return certified(ClientIdentities.of(certificate), serverName);
-            }
-            return uncertified();
+            return session.getPeerCertificates()[0] instanceof X509Certificate certificate
+                    ? Client.checked(ClientIdentities.of(certificate), serverName)
+                    : Client.REFUSED;
         } catch (SSLPeerUnverifiedException e) {
-            return anonymous ? certified(Set.of(), serverName) : uncertified();
+            return anonymous ? Client.checked(Set.of(), serverName) : Client.REFUSED;
         }
-    }
-
-    private Connection certified(Set<String> identities, @Nullable String serverName) {
-        boolean administrator = administration.lists(identities);
-        boolean defaultOpen = administrator || administration.defaultTenantOpen();
-        return new Connection(
-                now -> now.certified(identities, serverName, defaultOpen),
-                identities,
-                administrator);
-    }
-
-    private static Connection uncertified() {
-        return new Connection(Tenants::uncertified, Set.of(), false);
     }
 
     private static @Nullable String serverName(SSLSession session) {
@@ -187,23 +186,28 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         if (HEALTH_SERVICE.equals(method.getServiceName())) {
             return next.startCall(call, headers);
         }
-        String name = headers.get(TENANT);
         Tenants now = tenants.get();
-        Tenant tenant = choose(call, name, now);
-        if (tenant == null) {
-            return refuse(call, denied(name).asRuntimeException());
+        Admitted admitted = choose(call, headers, now);
+        if (admitted == null) {
+            return refuse(
+                    call, connectionOf(call).denial(headers.get(TENANT), now).asRuntimeException());
         }
+        Tenant tenant = admitted.tenant();
         StatusRuntimeException outdated = epochs.refusal(tenant.name(), headers);
         if (outdated != null) {
             return refuse(call, outdated);
         }
-        Status unserved = refusal(call, tenant, now);
+        Status unserved = admitted.refusal(now);
+        if (unserved == null) {
+            unserved = maintenance.admit(admitted, method.getFullMethodName(), now);
+        }
         if (unserved != null) {
             return refuse(call, unserved.asRuntimeException());
         }
         TenantMeter meter = tenant.meter();
         boolean counts =
-                !UNCOUNTED.contains(method.getFullMethodName())
+                !admitted.looksAfter()
+                        && !UNCOUNTED.contains(method.getFullMethodName())
                         && !(meter.isLimited()
                                 && DIAGNOSES.contains(method.getFullMethodName())
                                 && meter.admitDiagnosis());
@@ -220,7 +224,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                         && meter.countsBytes()
                         && !method.getFullMethodName().equals(SNAPSHOT);
         ServerCall<Q, R> counted = countsBytes ? new CountedCall<>(call, meter) : call;
-        Context context = tenant.in(Context.current());
+        Context context = admitted.in(tenant.in(Context.current()));
         Context outer = context.attach();
         try {
             ServerCall.Listener<Q> service = next.startCall(counted, headers);
@@ -229,7 +233,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                     call,
                     context,
                     countsBytes ? meter : null,
-                    access(call, name, tenant, now));
+                    () -> tenants.get() == now ? null : admitted.refusal(tenants.get()));
         } finally {
             context.detach(outer);
         }
@@ -238,94 +242,38 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     /// Returns the name of the call's tenant, or null if the call has no tenant or names one that
     /// it may not use.
     public @Nullable String tenantName(ServerCall<?, ?> call, Metadata headers) {
-        Tenant tenant = choose(call, headers.get(TENANT), tenants.get());
-        return tenant == null ? null : tenant.name();
+        Admitted admitted = choose(call, headers, tenants.get());
+        return admitted == null ? null : admitted.tenant().name();
+    }
+
+    /// Returns whether a call is that of an administrator who looks after a customer.
+    public boolean isMaintenance(ServerCall<?, ?> call, Metadata headers) {
+        Tenants now = tenants.get();
+        Admitted admitted = choose(call, headers, now);
+        return admitted != null && admitted.looksAfter();
     }
 
     /// Returns the standing of the client whose call is starting on this thread.
-    public Administration.Rank rank(ServerCall<?, ?> call) {
-        if (connectionOf(call).isAdministrator()) {
-            return Administration.Rank.LISTED;
-        }
-        return administration.refusal(false, Tenant.current(), tenants.get()) == null
-                ? Administration.Rank.ADMINISTRATOR
-                : Administration.Rank.CLIENT;
-    }
-
-    /// Returns the identities on which the client of the call that is starting on this thread depends
-    /// as an administrator: it is one only for as long as no tenant lists them.
-    Set<String> unlistedAdministrator(ServerCall<?, ?> call) {
-        Set<String> identities = connectionOf(call).identities();
-        return rank(call) == Administration.Rank.ADMINISTRATOR && !tenants.get().lists(identities)
-                ? identities
-                : Set.of();
+    public Administration.Rank rank() {
+        return Admitted.current().rank(tenants.get());
     }
 
     /// Returns a check for whether the call that is starting on this thread has since lost access
     /// to its tenant. The check returns the status to end the call with, or null if the call may
     /// continue.
-    public Supplier<@Nullable Status> access(ServerCall<?, ?> call, Metadata headers) {
-        return access(call, headers.get(TENANT), Tenant.current(), null);
+    public Supplier<@Nullable Status> access() {
+        Admitted admitted = Admitted.current();
+        return () -> admitted.refusal(tenants.get());
     }
 
-    /// Returns the access check for an admitted call.
-    ///
-    /// @param admittedBy the tenants that admitted the call; the check passes while they are
-    ///     current
-    private Supplier<@Nullable Status> access(
-            ServerCall<?, ?> call,
-            @Nullable String name,
-            Tenant admitted,
-            @Nullable Tenants admittedBy) {
-        return () -> {
-            Tenants now = tenants.get();
-            if (now == admittedBy) {
-                return null;
-            }
-            Tenant tenant = choose(call, name == null ? admitted.name() : name, now);
-            if (tenant == null) {
-                return denied(admitted.name());
-            }
-            return refusal(call, tenant, now);
-        };
-    }
-
-    /// Selects the tenant of a call. Administrators may name any tenant in administrative calls,
-    /// because a call can reach a Raft group and a keyspace only through a tenant.
-    private static @Nullable Tenant choose(
-            ServerCall<?, ?> call, @Nullable String name, Tenants now) {
-        Connection connection = connectionOf(call);
-        return name != null && connection.isAdministrator() && isAdministration(call)
-                ? now.named(name)
-                : connection.caller(now).choose(name);
-    }
-
-    private @Nullable Status refusal(ServerCall<?, ?> call, Tenant tenant, Tenants now) {
-        Status inactive = tenant.refusal();
-        return inactive == null && isAdministration(call)
-                ? administration.refusal(connectionOf(call).isAdministrator(), tenant, now)
-                : inactive;
-    }
-
-    private static boolean isAdministration(ServerCall<?, ?> call) {
-        return Administration.covers(call.getMethodDescriptor().getFullMethodName());
+    private static @Nullable Admitted choose(ServerCall<?, ?> call, Metadata headers, Tenants now) {
+        return Admitted.choose(
+                connectionOf(call), call.getMethodDescriptor().getFullMethodName(), headers, now);
     }
 
     private static Connection connectionOf(ServerCall<?, ?> call) {
         return Objects.requireNonNull(
                 call.getAttributes().get(CONNECTION), "a call of a connection that was not let in");
-    }
-
-    private Status denied(@Nullable String name) {
-        if (name == null && !administration.defaultTenantOpen()) {
-            return Status.PERMISSION_DENIED.withDescription(
-                    "lattice: this client must have a certificate that a tenant lists (tenants.default_tenant_open is false), and name one in the metadata lattice-tenant if several do");
-        }
-        return Status.PERMISSION_DENIED.withDescription(
-                name == null
-                        ? "lattice: this client must name a tenant that it may use in the metadata"
-                                + " lattice-tenant"
-                        : "lattice: this client may not use the tenant \"" + name + "\"");
     }
 
     private static <Q> ServerCall.Listener<Q> refuse(

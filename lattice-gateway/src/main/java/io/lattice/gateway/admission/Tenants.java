@@ -1,18 +1,18 @@
 package io.lattice.gateway.admission;
 
+import com.google.common.collect.Iterables;
+import io.lattice.cp.manifest.AccessRules;
 import io.lattice.cp.manifest.Manifest;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Indexes the tenants of one manifest (the control plane's description of the tenants) and
-/// determines which of them a connection may use. Immutable except for the tenants' rate meters.
+/// Indexes the tenants of one manifest (the control plane's description of the tenants). Immutable
+/// except for the tenants' rate meters.
 public final class Tenants {
     private final Map<String, Tenant> byName = new TreeMap<>();
     private final Map<String, Map<String, Tenant>> byIdentity = new HashMap<>();
@@ -20,6 +20,7 @@ public final class Tenants {
     private final Map<Integer, Tenant> byKeyspace = new HashMap<>();
     private final Map<String, List<Tenant>> byGroup;
     private final @Nullable Tenant defaultTenant;
+    private final Manifest manifest;
 
     /// Indexes the tenants of a manifest.
     ///
@@ -55,6 +56,7 @@ public final class Tenants {
                         byServerName.put(serverName, tenant);
                     }
                 });
+        this.manifest = manifest;
         this.defaultTenant = byName.get(defaultTenant);
         this.byGroup =
                 byName.values().stream()
@@ -81,11 +83,6 @@ public final class Tenants {
     /// Returns whether a group holds more than one tenant.
     public boolean isShared(String group) {
         return of(group).size() > 1;
-    }
-
-    /// Returns whether any tenant lists one of a certificate's identities.
-    boolean lists(Set<String> identities) {
-        return identities.stream().anyMatch(byIdentity::containsKey);
     }
 
     /// Returns how many tenants there are.
@@ -119,76 +116,33 @@ public final class Tenants {
                         .orElse(0);
     }
 
-    /// Returns the access of a connection without TLS, which may use every tenant.
-    Caller insecure() {
-        return new Caller(byName, defaultTenant);
+    /// Returns the administrators and the revoked identities.
+    public AccessRules access() {
+        return manifest.access();
     }
 
-    /// Returns the access of a connection with a client certificate.
-    ///
-    /// @param identities the certificate's identities
-    /// @param serverName the TLS server name (SNI) that the client sent, or null
-    /// @param defaultOpen whether the client may use the default tenant if no tenant lists it
-    Caller certified(Set<String> identities, @Nullable String serverName, boolean defaultOpen) {
-        Map<String, Tenant> permitted = new TreeMap<>();
-        for (String identity : identities) {
-            permitted.putAll(byIdentity.getOrDefault(identity, Map.of()));
-        }
-        Tenant named =
-                serverName == null ? null : byServerName.get(serverName.toLowerCase(Locale.ROOT));
-        if (permitted.isEmpty()) {
-            Tenant fallback = defaultOpen ? defaultTenant : null;
-            Tenant chosen = named == null || named.equals(defaultTenant) ? fallback : named;
-            if (fallback != null) {
-                permitted.put(fallback.name(), fallback);
-            }
-            if (chosen != null) {
-                permitted.put(chosen.name(), chosen);
-            }
-            return new Caller(permitted, chosen);
-        }
-        return new Caller(permitted, unnamed(permitted, named));
+    Map<String, Tenant> byName() {
+        return byName;
     }
 
-    /// Returns the access of a TLS connection without a client certificate, which may use no
-    /// tenant.
-    Caller uncertified() {
-        return new Caller(Map.of(), null);
+    /// Returns the tenants that list a certificate identity, by name.
+    Map<String, Tenant> listing(String identity) {
+        return byIdentity.getOrDefault(identity, Map.of());
     }
 
-    /// Returns the tenant for calls that name none. If the certificate permits several tenants, the
-    /// server name selects one. Failing that, the default tenant is used if it is permitted.
-    private @Nullable Tenant unnamed(Map<String, Tenant> permitted, @Nullable Tenant named) {
-        Collection<Tenant> candidates = permitted.values();
-        if (candidates.size() == 1) {
-            return candidates.iterator().next();
-        }
-        if (named != null && candidates.contains(named)) {
-            return named;
-        }
-        return defaultTenant != null && candidates.contains(defaultTenant) ? defaultTenant : null;
+    boolean listsIdentities(Tenant tenant) {
+        return !Objects.requireNonNull(manifest.tenants().get(tenant.name()))
+                .access()
+                .identities()
+                .isEmpty();
     }
 
-    /// The tenants that one connection may use, computed once for all of its calls.
-    ///
-    /// @param permitted the permitted tenants, by name
-    /// @param unnamed the tenant for calls that name none; null if calls must name one
-    record Caller(Map<String, Tenant> permitted, @Nullable Tenant unnamed) {
-        /// Returns the tenant for a call, or null if no permitted tenant matches.
-        ///
-        /// @param name the tenant that the call names, or null
-        @Nullable Tenant choose(@Nullable String name) {
-            return name == null ? unnamed : permitted.get(name);
-        }
+    @Nullable Tenant atServerName(String serverName) {
+        return byServerName.get(serverName);
+    }
 
-        /// Names the tenant of the connection, or all that it may use if its calls have to choose.
-        String describe() {
-            if (unnamed != null) {
-                return "tenant " + unnamed.name();
-            }
-            return permitted.isEmpty()
-                    ? "clients without a tenant"
-                    : "tenants " + permitted.keySet();
-        }
+    /// Returns the default tenant, or else the first by name, or null if there is no tenant.
+    @Nullable Tenant any() {
+        return defaultTenant != null ? defaultTenant : Iterables.getFirst(byName.values(), null);
     }
 }

@@ -19,6 +19,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                     "lattice.admin.v1.Admin/GetTenant",
                     "lattice.admin.v1.Admin/PlanBalance",
                     "lattice.admin.v1.Admin/DescribeCluster",
+                    "lattice.admin.v1.Admin/DescribeAccess",
                     "lattice.inspect.v1.Inspect/Browse",
                     "lattice.inspect.v1.Inspect/Search",
                     "lattice.inspect.v1.Inspect/Usage",
@@ -80,6 +82,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     private final boolean reads;
     private final RequestIds ids;
     private final TenantNames tenants;
+    private final BiPredicate<ServerCall<?, ?>, Metadata> maintenance;
 
     /// A callback that receives the user of a call once authentication has identified it.
     @FunctionalInterface
@@ -96,8 +99,8 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     }
 
     /// Returns a context in which authentication reports the user to the given callback.
-    public static Context noting(UserNote note) {
-        return Context.current().withValue(NOTE, note);
+    public static Context noting(Context context, UserNote note) {
+        return context.withValue(NOTE, note);
     }
 
     /// Resolves the tenant that a call belongs to.
@@ -110,7 +113,13 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     /// Creates the interceptor.
     ///
     /// @param reads whether read-only calls are logged too
-    public AuditLog(boolean reads, RequestIds ids, TenantNames tenants) {
+    /// @param maintenance tests whether an administrator looks after a customer, which is always logged
+    public AuditLog(
+            boolean reads,
+            RequestIds ids,
+            TenantNames tenants,
+            BiPredicate<ServerCall<?, ?>, Metadata> maintenance) {
+        this.maintenance = maintenance;
         this.reads = reads;
         this.ids = ids;
         this.tenants = tenants;
@@ -120,7 +129,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         String method = call.getMethodDescriptor().getFullMethodName();
-        if (!reads && READS.contains(method)) {
+        if (!reads && READS.contains(method) && !maintenance.test(call, headers)) {
             return next.startCall(call, headers);
         }
         Entry entry =
@@ -162,7 +171,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     /// Starts the call in a context through which authentication reports the user to the entry.
     private static <Q, R> ServerCall.Listener<Q> start(
             Entry entry, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        Context noting = noting(name -> entry.user = name);
+        Context noting = noting(Context.current(), name -> entry.user = name);
         Context outer = noting.attach();
         try {
             return next.startCall(call, headers);

@@ -6,6 +6,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.RefusableListener;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.json.CallHeaders;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// attaches the caller's [Credentials] to each call, and refuses the call if the user lacks the
 /// method's [RequiredRole]. It checks no credentials for tenants that have authentication disabled.
 /// Runs on the call's event loop.
+///
+/// An administrator who looks after a customer and sends no token is the user `root`.
 ///
 /// A simple token ([SimpleTokens]) contains the log index of its login. If this node has not
 /// applied that index yet, the call normally waits until the node has caught up. The interceptor
@@ -69,13 +72,22 @@ public final class AuthGate implements ServerInterceptor {
         String commonName = certificateUsers ? call.getAttributes().get(ClientName.COMMON) : null;
         BooleanSupplier enabled = () -> group.auth(tenant.keyspace()).enabled();
         boolean json = Boolean.TRUE.equals(call.getAttributes().get(CallHeaders.JSON));
-        if (json && commonName != null && !commonName.isEmpty() && enabled.getAsBoolean()) {
+        Admitted admitted = Admitted.ifAny();
+        boolean asRoot =
+                admitted != null && admitted.looksAfter() && !headers.containsKey(FROM_PROXY);
+        if (json
+                && !asRoot
+                && commonName != null
+                && !commonName.isEmpty()
+                && enabled.getAsBoolean()) {
             call.close(COMMON_NAME, new Metadata());
             return new ServerCall.Listener<>() {};
         }
         // A JSON proxy also presents one certificate for all its clients.
         boolean proxied = json || headers.containsKey(FROM_PROXY);
-        Credentials caller = new Credentials(tokens, tenant, headers, proxied ? null : commonName);
+        String user = proxied ? null : commonName;
+        Credentials caller =
+                new Credentials(tokens, tenant, headers, asRoot ? AuthState.ROOT : user);
         Context context = caller.in(Context.current());
         if (!caller.areAhead(enabled, group.view()::appliedIndex)) {
             return begin(call, headers, next, context, caller);

@@ -49,10 +49,12 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
         AuditLog.UserNote audit = AuditLog.userNote();
         Context noting =
-                AuditLog.noting(name -> {
-                    user = name;
-                    audit.user(name);
-                });
+                AuditLog.noting(
+                        Context.current(),
+                        name -> {
+                            user = name;
+                            audit.user(name);
+                        });
         Context outer = noting.attach();
         try {
             return new Requests(next.startCall(this, headers));

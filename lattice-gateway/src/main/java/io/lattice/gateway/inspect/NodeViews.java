@@ -81,7 +81,7 @@ public final class NodeViews implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         Authorizing<Q, A> authorizing =
-                new Authorizing<>(call, new Viewer(Tenant.current(), admission.rank(call)));
+                new Authorizing<>(call, new Viewer(Tenant.current(), admission.rank()));
         return new SimpleForwardingServerCallListener<>(next.startCall(authorizing, headers)) {
             @Override
             public void onMessage(Q message) {

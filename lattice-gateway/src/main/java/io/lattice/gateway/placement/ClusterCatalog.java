@@ -6,12 +6,14 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.Problem;
+import io.lattice.cp.manifest.AccessRules;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.command.ResidenceStep;
+import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.NodeState;
@@ -52,6 +54,7 @@ public final class ClusterCatalog {
 
     private final CatalogStore store;
     private final GroupClient groups;
+    private final AccessEdits access;
 
     /// Keeps the edits of this node from conflicting with each other.
     private final Lock editing = new ReentrantLock(true);
@@ -66,7 +69,8 @@ public final class ClusterCatalog {
         void apply(DocumentDraft draft, CatalogStore.Version seen);
     }
 
-    public ClusterCatalog(CatalogStore store, GroupClient groups) {
+    public ClusterCatalog(CatalogStore store, GroupClient groups, AccessEdits access) {
+        this.access = access;
         this.store = store;
         this.groups = groups;
     }
@@ -90,6 +94,9 @@ public final class ClusterCatalog {
                 CatalogStore.Version seen = store.read();
                 DocumentDraft draft = seen.draft();
                 edit.apply(draft, seen);
+                if (!draft.equals(seen.draft())) {
+                    recordAccess(seen, draft);
+                }
                 ManifestDocuments edited = validated(draft);
                 if (draft.equals(seen.draft())) {
                     return edited;
@@ -106,6 +113,22 @@ public final class ClusterCatalog {
         throw Status.ABORTED
                 .withDescription("lattice: others keep changing the catalog: nothing was changed")
                 .asRuntimeException();
+    }
+
+    private void recordAccess(CatalogStore.Version seen, DocumentDraft draft)
+            throws InterruptedException {
+        boolean upgraded = draft.needsIdentities();
+        access.apply(seen.draft(), draft);
+        if (!upgraded && draft.needsIdentities() && !hasIdentities(seen)) {
+            // An older node would refuse the document. The others remember, and a later edit stores
+            // it.
+            draft.setAccess(AccessDocument.getDefaultInstance());
+        }
+    }
+
+    /// Returns the rules by which this node admits clients.
+    AccessRules accessInForce() {
+        return access.tenants().get().access();
     }
 
     static ManifestDocuments validated(DocumentDraft draft) {
@@ -197,8 +220,17 @@ public final class ClusterCatalog {
 
     /// Makes the reachable nodes read the documents. A node that does not know a new tenant yet
     /// would take its clients for those of the default tenant.
-    void announce() throws InterruptedException {
-        var _ = groups.greet(store.read().manifest().nodes().values(), true, SURVEY_TIMEOUT);
+    ///
+    /// @return the ids of the nodes that have not confirmed it
+    Set<String> announce() throws InterruptedException {
+        Map<String, Manifest.Replica> nodes = store.read().manifest().nodes();
+        groups.greet(nodes.values(), true, SURVEY_TIMEOUT)
+                .forEach((id, state) -> {
+                    if (!state.getUnconfirmed()) {
+                        nodes.remove(id);
+                    }
+                });
+        return nodes.keySet();
     }
 
     /// Describes a group that an operation needs. Only a group with a majority responds.

@@ -7,13 +7,13 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.json.CallHeaders;
 import io.lattice.gateway.security.ClientName;
@@ -74,7 +74,7 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
     static <Q, A> IncomingRelay<Q, A> start(
             ServerCall<RelayRequest, RelayResponse> wire,
             RelayedClient client,
-            Tenant tenant,
+            Context context,
             ServerMethodDefinition<Q, A> method,
             Supplier<String> leader) {
         IncomingRelay<Q, A> call =
@@ -84,7 +84,7 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
                 .forEach((name, value) ->
                         headers.put(
                                 Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
-        tenant.in(AuditLog.noting(call::noteUser))
+        AuditLog.noting(context, call::noteUser)
                 .run(() -> call.service = method.getServerCallHandler().startCall(call, headers));
         return call;
     }

@@ -7,6 +7,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.groups.MemberChoice;
@@ -51,6 +52,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Tenant tenant;
+    private final Admitted admitted = Admitted.current();
     private final ServerCall<Q, A> call;
     private final Metadata headers;
     private final MemberChoice members;
@@ -128,6 +130,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
                 client.putMetadata(key.name(), values.iterator().next());
             }
         }
+        admitted.addTo(client);
         return client;
     }
 

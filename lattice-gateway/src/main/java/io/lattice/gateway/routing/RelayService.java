@@ -1,13 +1,17 @@
 package io.lattice.gateway.routing;
 
 import io.grpc.BindableService;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
+import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.proto.peer.RelayGrpc;
 import io.lattice.proto.peer.RelayRequest;
 import io.lattice.proto.peer.RelayResponse;
@@ -16,12 +20,14 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Implements `lattice.peer.v1.Relay` on the Raft port: it serves the calls that other nodes have
-/// admitted, with the services of a group on this node. It trusts the other node about the tenant
-/// and the certificate. Tokens and permissions are checked here. It never relays a call further.
+/// admitted, with the services of a group on this node. It trusts the other node about the
+/// certificate. That node may have missed a change, so the certificate's rights are checked again
+/// here, as are tokens and permissions. It never relays a call further.
 ///
 /// Calls start on the event loops of the Raft port. Thread-safe.
 public final class RelayService implements BindableService {
@@ -34,14 +40,20 @@ public final class RelayService implements BindableService {
 
     private final Supplier<Tenants> tenants;
     private final Function<String, @Nullable GroupServices> groups;
+    private final Predicate<Admitted> decidable;
+    private final EndableStreams lasting = new EndableStreams();
     private final AtomicInteger inFlight = new AtomicInteger();
     private volatile boolean stopping;
 
     /// Creates the service.
     ///
     /// @param groups returns a group's services, or null if this node does not serve the group
+    /// @param decidable tests whether this node's manifest is recent enough for a call
     public RelayService(
-            Supplier<Tenants> tenants, Function<String, @Nullable GroupServices> groups) {
+            Supplier<Tenants> tenants,
+            Function<String, @Nullable GroupServices> groups,
+            Predicate<Admitted> decidable) {
+        this.decidable = decidable;
         this.tenants = tenants;
         this.groups = groups;
     }
@@ -71,6 +83,29 @@ public final class RelayService implements BindableService {
             Thread.sleep(DRAIN_PAUSE);
         }
         return inFlight.get() == 0;
+    }
+
+    /// Ends the idle calls whose clients have lost access to their tenant.
+    public void endDenied() {
+        lasting.endDenied();
+    }
+
+    /// Makes a method check the client's rights. Either node may have the older manifest, so a
+    /// refusal lets the first node check the call again and repeat it.
+    private <Q, A> ServerMethodDefinition<Q, A> checked(
+            ServerMethodDefinition<Q, A> method, Admitted admitted) {
+        Supplier<@Nullable Status> denial =
+                () -> admitted.refusal(tenants.get()) == null ? null : TenantFence.FENCED;
+        ServerCallHandler<Q, A> service = method.getServerCallHandler();
+        return method.withServerCallHandler((call, headers) -> {
+            if (!decidable.test(admitted) || denial.get() != null) {
+                call.close(TenantFence.FENCED, new Metadata());
+                return new ServerCall.Listener<>() {};
+            }
+            return TenantFence.isLasting(call.getMethodDescriptor())
+                    ? lasting.guard(call, headers, service, denial)
+                    : service.startCall(call, headers);
+        });
     }
 
     /// Receives the events of one relay stream.
@@ -106,7 +141,15 @@ public final class RelayService implements BindableService {
             }
             Tenant tenant =
                     known.routedTo(client.getGroup(), client.getRoutingEpoch(), client.getSince());
-            return IncomingRelay.start(wire, client, tenant, method, services.leader());
+            Admitted admitted = Admitted.relayed(client, tenant, tenants.get());
+            ServerMethodDefinition<?, ?> served =
+                    client.hasAdmission() ? checked(method, admitted) : method;
+            return IncomingRelay.start(
+                    wire,
+                    client,
+                    admitted.in(tenant.in(Context.current())),
+                    served,
+                    services.leader());
         }
 
         @Override

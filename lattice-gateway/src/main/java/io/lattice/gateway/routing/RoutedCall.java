@@ -126,7 +126,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
             return;
         }
         try {
-            Tenant tenant = router.readmit(call, headers);
+            Tenant tenant = router.readmit(headers);
             tenant.in(context).run(() -> attempt(tenant));
         } catch (RuntimeException e) {
             call.close(

@@ -9,10 +9,10 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.rpc.EndableStreams;
@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Routes each gRPC call to the Raft group that holds the call's tenant. Every group has the same
@@ -42,7 +43,7 @@ public final class TenantRouter {
 
     private final LiveTenants tenants;
     private final Function<String, @Nullable GroupServices> groups;
-    private final TenantAdmission admission;
+    private final Predicate<Admitted> decidable;
     private final EpochCheck epochs;
     private final MemberChoice members;
     private final ResponseMemory memory;
@@ -57,12 +58,14 @@ public final class TenantRouter {
     /// Creates the router.
     ///
     /// @param groups returns a group's services, or null if this node does not serve the group
+    /// @param decidable tests whether this node's manifest is recent enough for a call, which waits
+    ///     otherwise
     /// @param memory counts the relayed responses that clients have not read
     /// @param timeout how long a call is routed again
     public TenantRouter(
             LiveTenants tenants,
             Function<String, @Nullable GroupServices> groups,
-            TenantAdmission admission,
+            Predicate<Admitted> decidable,
             EpochCheck epochs,
             MemberChoice members,
             ResponseMemory memory,
@@ -70,7 +73,7 @@ public final class TenantRouter {
             Duration timeout) {
         this.tenants = tenants;
         this.groups = groups;
-        this.admission = admission;
+        this.decidable = decidable;
         this.epochs = epochs;
         this.members = members;
         this.memory = memory;
@@ -118,6 +121,10 @@ public final class TenantRouter {
     @SuppressWarnings("unchecked") // A method's name says its types, whichever group serves it.
     <Q, A> ServerCall.Listener<Q> start(
             Tenant tenant, ServerCall<Q, A> call, Metadata headers, Executor loop) {
+        if (!decidable.test(Admitted.current())) {
+            call.close(TenantFence.FENCED, new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
         GroupServices services = groups.apply(tenant.group());
         if (services == null) {
             counts.relayed().increment();
@@ -158,10 +165,10 @@ public final class TenantRouter {
     ///
     /// @throws StatusRuntimeException if the client may no longer use the tenant, or has named a
     ///     routing epoch that is over
-    Tenant readmit(ServerCall<?, ?> call, Metadata headers) {
+    Tenant readmit(Metadata headers) {
         Tenant before = Tenant.current();
         Tenant now = Objects.requireNonNullElse(tenants.get().named(before.name()), before);
-        Status denied = admission.access(call, headers).get();
+        Status denied = Admitted.current().refusal(tenants.get());
         if (denied != null) {
             throw denied.asRuntimeException();
         }

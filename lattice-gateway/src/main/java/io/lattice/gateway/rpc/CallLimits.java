@@ -98,7 +98,7 @@ public final class CallLimits implements ServerInterceptor {
                                                 () -> meter(tenant),
                                                 pools.of(Limit.LEASES).of(keyspace))
                                         .start(metadata, next);
-        Supplier<@Nullable Status> denial = admission.access(call, headers);
+        Supplier<@Nullable Status> denial = admission.access();
         return placed.start(
                 headers, (guarded, metadata) -> lasting.guard(guarded, metadata, service, denial));
     }

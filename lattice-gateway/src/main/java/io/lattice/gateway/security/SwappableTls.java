@@ -10,6 +10,8 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -22,6 +24,10 @@ public final class SwappableTls implements TlsReloader.Use {
     private final AdvancedTlsX509TrustManager trust;
     private final SslProvider provider;
     private volatile PeerCheck peers = PeerCheck.NONE;
+    private volatile Consumer<X509Certificate> observer = _ -> {};
+
+    /// Guarded by this.
+    private List<X509Certificate> ownChain = List.of();
 
     /// Creates the managers with their initial material. If that has no CA, every peer is trusted,
     /// even after a later swap.
@@ -54,6 +60,15 @@ public final class SwappableTls implements TlsReloader.Use {
         peers = material.peers();
         keys.updateIdentityCredentials(
                 material.chain().toArray(X509Certificate[]::new), material.key());
+        ownChain = material.chain();
+        observe(observer);
+    }
+
+    /// Registers the callback for this side's certificates, and for those of the verified servers that
+    /// it connects to.
+    public synchronized void observe(Consumer<X509Certificate> callback) {
+        observer = callback;
+        ownChain.stream().findFirst().ifPresent(callback);
     }
 
     /// A peer verifier that delegates to the latest peer rules.
@@ -69,6 +84,9 @@ public final class SwappableTls implements TlsReloader.Use {
                 X509Certificate[] chain, String authType, SSLEngine engine)
                 throws CertificateException {
             peers.verifyPeerCertificate(chain, authType, engine);
+            if (engine.getUseClientMode()) {
+                observer.accept(chain[0]);
+            }
         }
     }
 

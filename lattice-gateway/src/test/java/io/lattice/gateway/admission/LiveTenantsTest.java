@@ -50,18 +50,15 @@ class LiveTenantsTest {
     @Test
     void aConnectionIsSettledAnewForEachManifest() {
         Connection connection =
-                new Connection(
-                        now -> now.certified(Set.of("acme-client"), null, true),
-                        Set.of("acme-client"),
-                        false);
-        assertThat(connection.caller(tenants.get()).choose(null)).isSameAs(acme());
-        assertThat(connection.caller(tenants.get())).isSameAs(connection.caller(tenants.get()));
+                new Connection(Client.checked(Set.of("acme-client"), null), Administration.DEFAULT);
+        assertThat(connection.rights(tenants.get()).choose(null)).isSameAs(acme());
+        assertThat(connection.rights(tenants.get())).isSameAs(connection.rights(tenants.get()));
 
         change(manifest(Map.of("acme", tenant("g1", 1, true, "another"))));
-        assertThat(connection.caller(tenants.get()).choose(null)).isNull();
+        assertThat(connection.rights(tenants.get()).choose(null)).isNull();
 
         change(manifest(Map.of("acme", tenant("g1", 9, true, "acme-client"))));
-        assertThat(connection.caller(tenants.get()).choose(null).quota().requestsPerSecond())
+        assertThat(connection.rights(tenants.get()).choose(null).quota().requestsPerSecond())
                 .isEqualTo(9);
     }
 
@@ -112,7 +109,13 @@ class LiveTenantsTest {
     void withoutADefaultTenantUnnamedCallsHaveNone() {
         assertThat(tenants.get().defaultTenant()).isNull();
         assertThat(tenants.get().routingEpoch()).isEqualTo(1);
-        assertThat(tenants.get().certified(Set.of("stranger"), null, true).choose(null)).isNull();
+        assertThat(
+                        Rights.of(
+                                        Client.checked(Set.of("stranger"), null),
+                                        Administration.DEFAULT,
+                                        tenants.get())
+                                .choose(null))
+                .isNull();
 
         change(manifest(Map.of()));
         assertThat(tenants.get().routingEpoch()).isZero();

@@ -6,7 +6,6 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
-import io.lattice.gateway.admission.Tenants.Caller;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +31,7 @@ class TenantsTest {
 
     @Test
     void identityComesBeforeServerNameAndMetadata() {
-        Caller caller = tenants.certified(Set.of("acme-client"), "blue.test", true);
+        Rights caller = rights(Client.checked(Set.of("acme-client"), "blue.test"));
 
         assertThat(chosen(caller, null)).isEqualTo("acme");
         assertThat(chosen(caller, "acme")).isEqualTo("acme");
@@ -43,33 +42,37 @@ class TenantsTest {
 
     @Test
     void serverNameDecidesForIdentitiesThatStandWithNoTenant() {
-        assertThat(chosen(tenants.certified(Set.of("x"), "BLUE.test", true), null))
+        assertThat(chosen(rights(Client.checked(Set.of("x"), "BLUE.test")), null))
                 .isEqualTo("blue");
-        assertThat(chosen(tenants.certified(Set.of("x"), "other.test", true), null))
+        assertThat(chosen(rights(Client.checked(Set.of("x"), "other.test")), null))
                 .isEqualTo("default");
-        assertThat(chosen(tenants.certified(Set.of("x"), null, true), null)).isEqualTo("default");
-        assertThat(chosen(tenants.certified(Set.of("x"), null, true), "blue")).isNull();
+        assertThat(chosen(rights(Client.checked(Set.of("x"), null)), null)).isEqualTo("default");
+        assertThat(chosen(rights(Client.checked(Set.of("x"), null)), "blue")).isNull();
     }
 
     @Test
     void identityOfSeveralTenantsIsToldApartByServerNameOrMetadata() {
-        assertThat(chosen(tenants.certified(Set.of("both"), null, true), null)).isNull();
-        assertThat(chosen(tenants.certified(Set.of("both"), null, true), "acme")).isEqualTo("acme");
-        assertThat(chosen(tenants.certified(Set.of("both"), "blue.test", true), null))
+        assertThat(chosen(rights(Client.checked(Set.of("both"), null)), null)).isNull();
+        assertThat(chosen(rights(Client.checked(Set.of("both"), null)), "acme")).isEqualTo("acme");
+        assertThat(chosen(rights(Client.checked(Set.of("both"), "blue.test")), null))
                 .isEqualTo("blue");
-        assertThat(chosen(tenants.certified(Set.of("both"), null, true), "default")).isNull();
+        assertThat(chosen(rights(Client.checked(Set.of("both"), null)), "default")).isNull();
     }
 
     @Test
     void insecureConnectionsMayUseAllAndThoseWithoutACertificateNone() {
-        assertThat(chosen(tenants.insecure(), null)).isEqualTo("default");
-        assertThat(chosen(tenants.insecure(), "blue")).isEqualTo("blue");
-        assertThat(chosen(tenants.insecure(), "nobody")).isNull();
-        assertThat(chosen(tenants.uncertified(), null)).isNull();
-        assertThat(chosen(tenants.uncertified(), "default")).isNull();
+        assertThat(chosen(rights(Client.INSECURE), null)).isEqualTo("default");
+        assertThat(chosen(rights(Client.INSECURE), "blue")).isEqualTo("blue");
+        assertThat(chosen(rights(Client.INSECURE), "nobody")).isNull();
+        assertThat(chosen(rights(Client.REFUSED), null)).isNull();
+        assertThat(chosen(rights(Client.REFUSED), "default")).isNull();
     }
 
-    private static @Nullable String chosen(Caller caller, @Nullable String name) {
+    private Rights rights(Client client) {
+        return Rights.of(client, Administration.DEFAULT, tenants);
+    }
+
+    private static @Nullable String chosen(Rights caller, @Nullable String name) {
         Tenant tenant = caller.choose(name);
         return tenant == null ? null : tenant.name();
     }

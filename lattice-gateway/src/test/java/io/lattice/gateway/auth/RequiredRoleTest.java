@@ -55,6 +55,8 @@ class RequiredRoleTest {
                         "lattice.admin.v1.Admin/CancelMove",
                         "lattice.admin.v1.Admin/PlanBalance",
                         "lattice.admin.v1.Admin/DescribeCluster",
+                        "lattice.admin.v1.Admin/DescribeAccess",
+                        "lattice.admin.v1.Admin/CloseCluster",
                         "lattice.admin.v1.Admin/AddNode",
                         "lattice.admin.v1.Admin/RemoveNode",
                         "lattice.admin.v1.Admin/CreateGroup");

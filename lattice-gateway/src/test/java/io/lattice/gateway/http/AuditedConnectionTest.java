@@ -43,7 +43,7 @@ class AuditedConnectionTest {
     void bothProtocolsNameTheCertificatesOwner() throws Exception {
         DevCertificates ca = PortFixture.authority(directory);
         TlsFiles client = ca.createClient("auditor");
-        AuditLog audit = new AuditLog(true, new RequestIds(), (_, _) -> "acme");
+        AuditLog audit = new AuditLog(true, new RequestIds(), (_, _) -> "acme", (_, _) -> false);
         try (PortFixture fixture =
                 PortFixture.behind(ca.createServer("n1", "n1", "localhost"), audit)) {
             fixture.grpc(client, true).range(RangeRequest.getDefaultInstance());

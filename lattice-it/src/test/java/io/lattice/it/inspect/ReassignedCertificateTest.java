@@ -72,9 +72,9 @@ class ReassignedCertificateTest {
         administer("tenant create other").orThrow();
 
         assertThat(administer("tenant create mine --identity=operator").err())
-                .contains("\"operator\" of the caller's own certificate");
+                .contains("own certificate, with the identities [operator,");
         assertThat(administer("tenant set other --identity=operator.example.com").err())
-                .contains("of the caller's own certificate");
+                .contains("the caller's own certificate");
         assertThat(administer("tenant list").orThrow().out()).doesNotContain("mine");
     }
 

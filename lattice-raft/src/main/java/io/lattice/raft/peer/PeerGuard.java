@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 /// - If a caller's certificate has an extended key usage, it must allow server authentication,
 ///   because client certificates come from the same CA. This check is off if the port uses plain
 ///   text, or if the nodes call each other with client certificates.
+/// - A tenant's certificate is refused, whatever its usage.
 /// - A Ratis request that is addressed to another Raft identity ([RaftId]) is refused. Ratis checks
 ///   only the network address. A node that has lost its disk has a new identity at the old address,
 ///   and its responses would count for the old identity.
@@ -62,16 +63,24 @@ final class PeerGuard implements ServerInterceptor {
 
     private final ByteString self;
     private final boolean serversOnly;
+    private final Predicate<X509Certificate> ofTenant;
     private final Predicate<UUID> isOpen;
     private final StoredVotes votes;
 
     /// Creates the guard of one node.
     ///
     /// @param serversOnly whether callers need a server certificate
+    /// @param ofTenant tests whether a certificate is a tenant's
     /// @param isOpen tests whether this node has a group open
-    PeerGuard(String raftId, boolean serversOnly, Predicate<UUID> isOpen, StoredVotes votes) {
+    PeerGuard(
+            String raftId,
+            boolean serversOnly,
+            Predicate<X509Certificate> ofTenant,
+            Predicate<UUID> isOpen,
+            StoredVotes votes) {
         this.self = RaftPeerId.valueOf(raftId).toByteString();
         this.serversOnly = serversOnly;
+        this.ofTenant = ofTenant;
         this.isOpen = isOpen;
         this.votes = votes;
     }
@@ -83,7 +92,14 @@ final class PeerGuard implements ServerInterceptor {
         if (service == null || !SERVED.contains(service)) {
             return refuse(call, Status.PERMISSION_DENIED, "not served on this port");
         }
-        if (serversOnly && !isServer(call)) {
+        X509Certificate leaf = certificate(call);
+        if (leaf != null && ofTenant.test(leaf)) {
+            return refuse(
+                    call,
+                    Status.PERMISSION_DENIED,
+                    "found a certificate with an identity that a tenant lists or that is revoked; allowed a node's");
+        }
+        if (serversOnly && (leaf == null || !isServer(leaf))) {
             return refuse(call, Status.PERMISSION_DENIED, "not a certificate of a server");
         }
         return new Addressed<>(call, next.startCall(new Synced<>(call), headers));
@@ -95,16 +111,21 @@ final class PeerGuard implements ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    private static boolean isServer(ServerCall<?, ?> call) {
+    private static @Nullable X509Certificate certificate(ServerCall<?, ?> call) {
         SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-        if (session == null) {
-            return false;
-        }
         try {
-            X509Certificate leaf = (X509Certificate) session.getPeerCertificates()[0];
+            return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
+        } catch (SSLPeerUnverifiedException e) {
+            // The port does not ask for certificates.
+            return null;
+        }
+    }
+
+    private static boolean isServer(X509Certificate leaf) {
+        try {
             List<String> usages = leaf.getExtendedKeyUsage();
             return usages == null || usages.contains(SERVER_AUTHENTICATION);
-        } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
+        } catch (CertificateParsingException e) {
             return false;
         }
     }

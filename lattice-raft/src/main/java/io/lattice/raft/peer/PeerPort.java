@@ -70,6 +70,7 @@ public record PeerPort(
                 new PeerGuard(
                         raftId,
                         tls != null && tls.port() != null && tls.serversOnly(),
+                        tls == null ? _ -> false : tls.ofTenant(),
                         isOpen,
                         votes),
                 groups,

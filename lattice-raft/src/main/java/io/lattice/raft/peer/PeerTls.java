@@ -1,6 +1,8 @@
 package io.lattice.raft.peer;
 
 import io.netty.handler.ssl.SslContext;
+import java.security.cert.X509Certificate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
@@ -17,17 +19,30 @@ import org.jspecify.annotations.Nullable;
 /// @param port supplies the context for each incoming connection; null if this node's own Raft port
 ///     uses plain text
 /// @param schemes decides which other nodes are dialled with TLS
+/// @param ofTenant tests whether a caller's certificate is a tenant's
 public record PeerTls(
         SslContext outgoing,
         KeyManager keyManager,
         TrustManager trustManager,
         boolean serversOnly,
         @Nullable Supplier<SslContext> port,
-        PeerSchemes schemes) {
+        PeerSchemes schemes,
+        Predicate<X509Certificate> ofTenant) {
+    /// Returns a copy whose port refuses the certificates of tenants.
+    public PeerTls refusing(Predicate<X509Certificate> tenants) {
+        return new PeerTls(outgoing, keyManager, trustManager, serversOnly, port, schemes, tenants);
+    }
+
     /// Returns a copy with the same certificates that dials every address with TLS.
     public PeerTls withAllPeers() {
         return new PeerTls(
-                outgoing, keyManager, trustManager, serversOnly, port, PeerSchemes.alwaysTls());
+                outgoing,
+                keyManager,
+                trustManager,
+                serversOnly,
+                port,
+                PeerSchemes.alwaysTls(),
+                ofTenant);
     }
 
     /// Returns the context for dialling an address, or null if that is dialled in plain text.

@@ -26,6 +26,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -60,6 +62,12 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
 
     private final Thread thread = Thread.ofVirtual().name("lattice-catalog").unstarted(this::poll);
     private volatile long confirmedNanos = System.nanoTime() - FRESH.toNanos();
+
+    /// Ends the pause of the poll early.
+    private final Semaphore wanted = new Semaphore(0);
+
+    /// The latest revision that was taken up or refused. Written under [#reading].
+    private volatile long examinedRevision;
 
     /// Creates the catalog.
     ///
@@ -115,23 +123,16 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     }
 
     /// Takes up the catalog that this node's own member has, and starts the poll. That member has
-    /// caught up by now, so a node that has lost its copy does not serve by its configuration.
+    /// caught up by now, so a node that has lost its copy does not serve by its configuration. Any other
+    /// node first asks the first group, because its copy may be from before a revocation.
     ///
     /// @throws IOException if this version cannot read the catalog
     public void start() throws IOException, InterruptedException {
         GroupHandle member = firstGroup.get();
         if (member != null) {
-            reading.lock();
-            try {
-                // A member without a leader may be behind its own copy, so only the poll disputes.
-                var _ =
-                        manifest.accept(
-                                CatalogKeyspace.stored(member, manifest.request())
-                                        .setLife(life.current())
-                                        .build());
-            } finally {
-                reading.unlock();
-            }
+            takeUpStored(member);
+        } else {
+            var _ = tryRead();
         }
         if (member != null && life.isNew() && manifest.current().groups().size() > 1) {
             // Surviving nodes dispute an outdated catalog before this node serves clients by it.
@@ -141,18 +142,62 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         thread.start();
     }
 
+    private void takeUpStored(GroupHandle member) throws IOException {
+        long revision = storedRevision(member);
+        reading.lock();
+        try {
+            // A member without a leader may be behind its own copy, so only the poll disputes.
+            var _ =
+                    manifest.accept(
+                            CatalogKeyspace.stored(member, manifest.request())
+                                    .setLife(life.current())
+                                    .build());
+        } finally {
+            examinedRevision = revision;
+            reading.unlock();
+        }
+    }
+
+    private static long storedRevision(GroupHandle member) {
+        return member.keyspace(StandaloneManifest.CATALOG_KEYSPACE).revision();
+    }
+
+    /// Returns whether the copy has all that this node's own member has applied. If not, the poll runs
+    /// at once. Never blocks.
+    ///
+    /// @param confirmed whether the first group must also have confirmed the copy within two seconds,
+    ///     unless it is disputed, which an administrator must be able to settle
+    public boolean isCurrent(boolean confirmed) {
+        GroupHandle member = firstGroup.get();
+        boolean current =
+                (member == null || storedRevision(member) <= examinedRevision)
+                        && (!confirmed
+                                || System.nanoTime() - confirmedNanos < POLL_PAUSE.toNanos()
+                                || !manifest.rivals().isEmpty());
+        if (!current) {
+            wanted.release();
+        }
+        return current;
+    }
+
     private void poll() {
+        boolean asked = false;
         try {
             while (true) {
                 try {
                     manifest.expireRivals();
-                    if (needsPoll()) {
+                    GroupHandle member = firstGroup.get();
+                    if (member != null && storedRevision(member) > examinedRevision) {
+                        takeUpStored(member);
+                    }
+                    if (asked || needsPoll()) {
                         var _ = tryRead();
                     }
-                } catch (RuntimeException e) {
+                } catch (IOException | RuntimeException e) {
                     LOG.error("the catalog cannot be followed at the moment", e);
                 }
-                Thread.sleep(POLL_PAUSE);
+                asked = wanted.tryAcquire(POLL_PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+                wanted.drainPermits();
             }
         } catch (InterruptedException e) {
             LOG.debug("the node stops", e);
@@ -206,6 +251,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
             }
             life.adopt(response.getLife());
             confirmedNanos = asked;
+            examinedRevision = response.getRevision();
             return new Read(manifest.held());
         } catch (IOException e) {
             LOG.error("the catalog is refused, and the one before stays in force", e);

@@ -51,6 +51,10 @@ public final class EtcdClient implements AutoCloseable {
     private static final Metadata.Key<String> TENANT =
             Metadata.Key.of("lattice-tenant", Metadata.ASCII_STRING_MARSHALLER);
 
+    /// Lets a listed administrator look after the tenant that the command line names.
+    private static final Metadata.Key<String> MAINTENANCE =
+            Metadata.Key.of("lattice-maintenance", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final long CALL_SECONDS = 20;
     private static final long PAUSE_MS = 200;
 
@@ -98,6 +102,15 @@ public final class EtcdClient implements AutoCloseable {
         return call(channel ->
                 request.apply(
                         LeaseGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    }
+
+    /// Calls etcd's `Maintenance` service.
+    public <T> T maintenance(Function<MaintenanceGrpc.MaintenanceBlockingStub, T> request)
+            throws IOException, InterruptedException {
+        return call(channel ->
+                request.apply(
+                        MaintenanceGrpc.newBlockingStub(channel)
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
     }
 
@@ -181,10 +194,7 @@ public final class EtcdClient implements AutoCloseable {
 
     /// Returns the status of the current endpoint.
     public StatusResponse status() throws IOException, InterruptedException {
-        return call(channel ->
-                MaintenanceGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-                        .status(StatusRequest.getDefaultInstance()));
+        return maintenance(node -> node.status(StatusRequest.getDefaultInstance()));
     }
 
     /// Returns the cluster's current revision.
@@ -237,6 +247,9 @@ public final class EtcdClient implements AutoCloseable {
         String named = tenant;
         if (named != null) {
             headers.put(TENANT, named);
+        }
+        if (address.tenant() != null) {
+            headers.put(MAINTENANCE, "true");
         }
         ClusterAddress.Login login = address.login();
         String held = token;

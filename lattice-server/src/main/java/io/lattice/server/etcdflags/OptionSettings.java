@@ -83,18 +83,20 @@ final class OptionSettings {
     }
 
     /// Builds the configuration, with Lattice's defaults for all other keys. etcd has no options
-    /// for continuous backups, so those keys come from Lattice's own variables.
+    /// for continuous backups or administrators, so those keys come from Lattice's own variables.
     ///
     /// @throws OptionException if the configuration is invalid; the message names options, not keys
     LatticeConfig load(Path workingDirectory, Map<String, String> environment)
             throws OptionException {
-        Map<String, String> backup = new HashMap<>(environment);
-        backup.keySet()
+        Map<String, String> obeyed = new HashMap<>(environment);
+        obeyed.keySet()
                 .removeIf(name ->
                         !name.startsWith("LATTICE_BACKUP_")
-                                && !name.startsWith("LATTICE_ENCRYPTION_"));
+                                && !name.startsWith("LATTICE_ENCRYPTION_")
+                                && !name.equals("LATTICE_ADMIN_IDENTITIES")
+                                && !name.equals("LATTICE_TENANTS_DEFAULT_TENANT_OPEN"));
         try {
-            return ConfigLoader.load("", "etcd", workingDirectory, backup, settings);
+            return ConfigLoader.load("", "etcd", workingDirectory, obeyed, settings);
         } catch (ConfigException e) {
             throw OptionException.of(
                     e.problems().stream()

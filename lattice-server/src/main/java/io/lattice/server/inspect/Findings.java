@@ -171,7 +171,7 @@ final class Findings {
         if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
             problem(
                     "Tenant %s is full, and its writes are refused.".formatted(tenant.getName()),
-                    "`lattice du` shows what fills it. Follow docs/free-space.md.");
+                    usageAdvice(tenant) + " Follow docs/free-space.md.");
         } else if (tenant.getQuotaBytes() > 0
                 && tenant.getStoredBytes() > QUOTA_SHARE_MAX * (double) tenant.getQuotaBytes()) {
             warning(
@@ -180,8 +180,15 @@ final class Findings {
                                     tenant.getName(),
                                     Table.bytes(tenant.getStoredBytes()),
                                     Table.bytes(tenant.getQuotaBytes())),
-                    "`lattice du` shows what fills it. Compact its history, or raise the quota.");
+                    usageAdvice(tenant) + " Compact its history, or raise the quota.");
         }
+    }
+
+    private String usageAdvice(TenantReport tenant) {
+        return view.getTenantsCount() == 1
+                ? "`lattice du` shows what fills it."
+                : "`lattice du --tenant %s` shows its clients and listed administrators what fills it."
+                        .formatted(tenant.getName());
     }
 
     private void checkNode(NodeView node) {
@@ -273,6 +280,11 @@ final class Findings {
             warning(
                     "Node %s does not reach the control plane.".formatted(node),
                     "Bring it back before the grace period ends. See docs/control-plane.md.");
+        }
+        if (report.getOpenToUnlisted()) {
+            warning(
+                    "The cluster is open: a certificate that was never listed may use the default tenant, and administer all tenants unless admin.identities is set.",
+                    "`lattice cluster close --admin IDENTITY` closes it. List the default tenant's clients first. See docs/security.md.");
         }
         if (report.getManifestRefused()) {
             warning(

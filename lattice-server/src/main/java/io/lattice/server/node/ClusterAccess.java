@@ -6,16 +6,21 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admin.AdminParts;
 import io.lattice.gateway.admin.BackupHandlers;
 import io.lattice.gateway.admin.TenantDirectory;
+import io.lattice.gateway.admission.Admitted;
+import io.lattice.gateway.admission.Client;
 import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.gateway.admission.NodeIdentities;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.groups.MemberChoice;
+import io.lattice.gateway.placement.AccessEdits;
 import io.lattice.gateway.placement.ClusterCatalog;
 import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.gateway.placement.GroupMoves;
 import io.lattice.gateway.placement.StaleCopies;
+import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.NodeState;
@@ -26,8 +31,10 @@ import io.lattice.raft.NodeChannels;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.catalog.CatalogManifest;
+import io.lattice.server.catalog.IdentityExchange;
 import io.lattice.server.catalog.LifeKeeper;
 import io.lattice.server.catalog.OwnCatalog;
+import io.lattice.server.catalog.SeenIdentities;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.io.IOException;
@@ -50,6 +57,8 @@ final class ClusterAccess implements AutoCloseable {
     private final LatticeConfig config;
     private final Manifests manifests;
     private final LiveTenants tenants;
+    private final SeenIdentities seen;
+    private final IdentityExchange exchange;
     private final ClusterLife life;
     private final LifeKeeper lifeKeeper;
     private final CopyGuard copyGuard;
@@ -73,6 +82,8 @@ final class ClusterAccess implements AutoCloseable {
             LatticeConfig config,
             Manifests manifests,
             LiveTenants tenants,
+            SeenIdentities seen,
+            NodeIdentities nodes,
             ClusterLife life,
             @Nullable PeerTls tls,
             ErasureRecorder erasures)
@@ -93,6 +104,8 @@ final class ClusterAccess implements AutoCloseable {
                         manifests.source(),
                         client);
         this.copyGuard = new CopyGuard(config, manifests.source(), channels, client);
+        this.seen = seen;
+        this.exchange = new IdentityExchange(cluster.nodeId(), seen, tenants, client);
         CatalogManifest copy = manifests.catalog();
         this.own =
                 copy == null
@@ -106,7 +119,8 @@ final class ClusterAccess implements AutoCloseable {
         this.catalog =
                 new ClusterCatalog(
                         own != null ? own : Objects.requireNonNull(manifests.controlPlane()),
-                        client);
+                        client,
+                        new AccessEdits(tenants, nodes, config.tenants().defaultTenant()));
         this.staleCopies = new StaleCopies(catalog, manifests.source(), tenants);
         TenantDirectory directory =
                 new TenantDirectory(tenants, this::served, () -> copy != null && copy.hasCatalog());
@@ -150,6 +164,11 @@ final class ClusterAccess implements AutoCloseable {
                 .describe(request, NodeState.newBuilder())
                 .setProcess(copyGuard.process())
                 .setNodeId(nodeId)
+                .setUnconfirmed(manifests.isUnconfirmed())
+                .setRemembered(
+                        request.getRemembered()
+                                ? seen.undocumented()
+                                : AccessDocument.getDefaultInstance())
                 .setFeatureLevel(FeatureLevel.own())
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
                 .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))
@@ -197,6 +216,10 @@ final class ClusterAccess implements AutoCloseable {
             staleCopies.start();
         }
         lifeKeeper.start();
+        seen.startSaving();
+        if (!config.grpc().insecure()) {
+            exchange.start();
+        }
         if (config.admin().balances()) {
             balancing.start();
         }
@@ -226,6 +249,14 @@ final class ClusterAccess implements AutoCloseable {
         return own != null ? own.isFresh() : manifests.source().state() == CacheState.FRESH;
     }
 
+    /// Returns whether this node's copy of the catalog is recent enough to decide on a call. A control
+    /// plane's manifest has its own limits of age.
+    boolean isDecidable(Admitted call) {
+        return own == null
+                || call.client().kind() == Client.Kind.INSECURE
+                || own.isCurrent(call.administersUnlisted(tenants.get()));
+    }
+
     MemberChoice members() {
         return members;
     }
@@ -249,6 +280,7 @@ final class ClusterAccess implements AutoCloseable {
         balancing.interrupt();
         staleCopies.close();
         lifeKeeper.close();
+        exchange.close();
         if (own != null) {
             own.close();
         }

@@ -9,9 +9,10 @@ import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
-import io.lattice.gateway.admission.LockoutGuard;
+import io.lattice.gateway.admission.NodeIdentities;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
+import io.lattice.gateway.admission.ServerNameUrls;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.audit.RequestIds;
@@ -34,7 +35,7 @@ import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsReloader;
-import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.etcdserverpb.ClusterGrpc;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.RaftHost;
@@ -45,6 +46,7 @@ import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.backup.shipping.ErasureMarker;
+import io.lattice.server.catalog.SeenIdentities;
 import io.lattice.server.config.GrpcListener;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BuildVersion;
@@ -140,14 +142,18 @@ public final class LatticeNode {
             peerTls.port().restrict(config.grpc().tlsProtocols(), config.grpc().cipherSuites());
         }
         this.manifests = Manifests.open(config, certificates);
-        this.tenants = new LiveTenants(manifests.source(), config.tenants().defaultTenant());
-        PeerTls dialing = RaftMapping.peerTls(config.cluster(), peerTls);
+        SeenIdentities seen = new SeenIdentities(config.paths().dataDir(), manifests.source());
+        this.tenants = new LiveTenants(seen::update, config.tenants().defaultTenant());
+        NodeIdentities nodes = new NodeIdentities(tenants);
+        PeerTls dialing = RaftMapping.guardedTls(config.cluster(), peerTls, nodes);
         this.backup = config.backup().to() == null ? null : new BackupShipper(config.backup());
         this.access =
                 new ClusterAccess(
                         config,
                         manifests,
                         tenants,
+                        seen,
+                        nodes,
                         life,
                         dialing,
                         backup == null ? ErasureMarker.NONE : backup.erasures());
@@ -228,7 +234,7 @@ public final class LatticeNode {
         groups.lookAtMembers();
         access.start();
         follow.accept(manifests.source().current());
-        this.relay = new RelayService(tenants, groups::methods);
+        this.relay = new RelayService(tenants, groups::methods, access::isDecidable);
         raft.serve(relay.bindService(), life);
         sockets.bind(config.grpc());
         EpochCheck epochs =
@@ -238,7 +244,7 @@ public final class LatticeNode {
                 new TenantRouter(
                         tenants,
                         groups::methods,
-                        admission,
+                        access::isDecidable,
                         epochs,
                         access.members(),
                         reads.memory(),
@@ -386,7 +392,8 @@ public final class LatticeNode {
         LatticeConfig.AuditLog audit = config.telemetry().auditLog();
         return audit == null
                 ? null
-                : new AuditLog(audit.reads(), requestIds, admission::tenantName);
+                : new AuditLog(
+                        audit.reads(), requestIds, admission::tenantName, admission::isMaintenance);
     }
 
     private List<ServerServiceDefinition> services(TenantAdmission admission, LoadMeter load) {
@@ -401,8 +408,8 @@ public final class LatticeNode {
                                 .map(ServiceMethods.intercepting(InspectGrpc.SERVICE_NAME, views))
                                 .map(
                                         ServiceMethods.intercepting(
-                                                AdminGrpc.SERVICE_NAME,
-                                                new LockoutGuard(admission))),
+                                                ClusterGrpc.SERVICE_NAME,
+                                                new ServerNameUrls(tenants))),
                         Stream.of(health.getHealthService().bindService()))
                 .toList();
     }
@@ -417,7 +424,10 @@ public final class LatticeNode {
         CallLimits limits = new CallLimits(admission, tenants, pools, reads.memory());
         var _ =
                 scheduler.scheduleWithFixedDelay(
-                        limits::endDenied,
+                        () -> {
+                            limits.endDenied();
+                            relay.endDenied();
+                        },
                         HostedGroup.ACCESS_POLL_MS,
                         HostedGroup.ACCESS_POLL_MS,
                         TimeUnit.MILLISECONDS);

@@ -184,6 +184,11 @@ final class Manifests implements AutoCloseable {
         return agreed;
     }
 
+    /// Returns whether the last attempt to take up the control plane's manifest has failed.
+    boolean isUnconfirmed() {
+        return isRefusing() || (agent != null && agent.outage() != null);
+    }
+
     /// Returns whether this node has rejected the control plane's current manifest.
     boolean isRefusing() {
         return agent != null && agent.refused() != null;

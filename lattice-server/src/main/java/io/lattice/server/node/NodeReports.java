@@ -1,6 +1,8 @@
 package io.lattice.server.node;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
+import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.admin.AdminParts;
 import io.lattice.gateway.admin.HostedTenant;
@@ -112,6 +114,7 @@ final class NodeReports implements NodeViews.Source {
                         .toList();
         addTenants(report, viewer);
         if (viewer.isAdministrator()) {
+            report.setOpenToUnlisted(isOpenToUnlisted());
             File data = config.paths().dataDir().toFile();
             report.setDiskBytes(data.getTotalSpace()).setFreeBytes(data.getUsableSpace());
         }
@@ -149,6 +152,37 @@ final class NodeReports implements NodeViews.Source {
         parts.listing().problems(manifest, confirmed).stream()
                 .limit(TENANT_PROBLEMS_MAX)
                 .forEach(report::addTenantProblems);
+    }
+
+    /// Returns whether the cluster should be closed. One that is used as a single etcd need not be.
+    private boolean isOpenToUnlisted() {
+        Manifest manifest = manifests.source().current();
+        return !config.grpc().insecure()
+                && config.grpc().clientCertificates() != LatticeConfig.ClientCertificates.NONE
+                && config.tenants().defaultTenantOpen()
+                && manifest.access().administrators().isEmpty()
+                && (manifest.tenants().size() > 1
+                        || manifest.tenants().values().stream()
+                                .anyMatch(tenant -> !tenant.access().identities().isEmpty())
+                        || parts.directory().hosted().stream()
+                                .anyMatch(NodeReports::holdsManifest));
+    }
+
+    /// Returns whether a tenant serves as the control plane of another cluster.
+    private static boolean holdsManifest(HostedTenant hosted) {
+        int keyspace = hosted.tenant().keyspace();
+        KeyRange documents =
+                KeyRange.of(
+                        keyspace,
+                        ByteString.copyFromUtf8(ManifestDocuments.PREFIX),
+                        ByteString.copyFromUtf8(ManifestDocuments.PREFIX + "~"));
+        try (ReadView view = hosted.group().store().view()) {
+            return view.knowsCounts()
+                    && view.keyspace(keyspace).count(documents, view.revision(keyspace)) > 0;
+        } catch (StoreUnavailableException e) {
+            LOG.debug("a snapshot is being installed", e);
+            return false;
+        }
     }
 
     /// Names the tenants that belong in a group, but that its log knows nothing of.

@@ -2,6 +2,7 @@ package io.lattice.server.node;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.admission.NodeIdentities;
 import io.lattice.gateway.corruption.CorruptionCheck;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.security.NodeTls;
@@ -27,6 +28,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -158,7 +160,19 @@ final class RaftMapping {
                         tls.connections().trustManager(),
                         tls.callsAsServer(),
                         cluster.plainPort() ? null : tls.port()::context,
-                        schemes(cluster));
+                        schemes(cluster),
+                        _ -> false);
+    }
+
+    /// Returns the TLS of a node that knows its tenants, and keeps their certificates off the Raft port.
+    static @Nullable PeerTls guardedTls(
+            LatticeConfig.Cluster cluster, @Nullable NodeTls tls, NodeIdentities nodes)
+            throws IOException {
+        if (tls == null) {
+            return null;
+        }
+        tls.connections().observe(nodes::add);
+        return Objects.requireNonNull(peerTls(cluster, tls)).refusing(nodes::isOfTenant);
     }
 
     private static SslContext outgoing(SwappableTls tls) throws IOException {

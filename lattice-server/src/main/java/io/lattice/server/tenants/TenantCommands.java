@@ -15,6 +15,7 @@ public final class TenantCommands {
     public static List<Subcommand> all(Map<String, String> environment) {
         return List.of(
                 new Subcommand("tenant", () -> tenant(environment)),
+                new Subcommand("cluster", () -> cluster(environment)),
                 new Subcommand("node", () -> node(environment)),
                 new Subcommand("group", () -> group(environment)),
                 Subcommand.of("balance", () -> new BalanceCommand(environment)));
@@ -29,8 +30,18 @@ public final class TenantCommands {
                 .addSubcommand(new TenantSuspendCommand(environment))
                 .addSubcommand(new TenantResumeCommand(environment))
                 .addSubcommand(new TenantMoveCommand(environment))
+                .addSubcommand(new TenantCompactCommand(environment))
+                .addSubcommand(new TenantDefragmentCommand(environment))
+                .addSubcommand(new TenantDisarmCommand(environment))
+                .addSubcommand(new TenantSnapshotCommand(environment))
                 .addSubcommand(new TenantEraseCommand(environment))
                 .addSubcommand(new TenantPromoteCommand(environment));
+    }
+
+    private static CommandLine cluster(Map<String, String> environment) {
+        return new CommandLine(new ClusterParent())
+                .addSubcommand(new ClusterCloseCommand(environment))
+                .addSubcommand(new ClusterAccessCommand(environment));
     }
 
     private static CommandLine node(Map<String, String> environment) {
@@ -53,6 +64,12 @@ public final class TenantCommands {
             description = "Commands about tenants.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class TenantParent extends ParentCommand {}
+
+    @Command(
+            name = "cluster",
+            description = "Commands about who may use the cluster.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class ClusterParent extends ParentCommand {}
 
     @Command(
             name = "node",

@@ -52,6 +52,7 @@ final class TenantCreateCommand extends AdminCommand {
                         .setRequestId(UUID.randomUUID().toString())
                         .build();
         TenantStatus created = cluster.admin(admin -> admin.createTenant(request));
+        AccessWarnings.ofOpenCluster(cluster, err());
         say(
                 created,
                 "tenant %s is created in group %s"

@@ -118,6 +118,7 @@ final class TenantEraseCommand extends AdminCommand {
                             "lattice: warning: group %s does not respond, and may keep a copy if a move to it has failed%n",
                             group);
         }
+        AccessWarnings.ofUnconfirmed(cluster, err());
         say(response, "tenant " + tenant + " is erased");
     }
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Change a tenant's settings while it runs.",
-            "--identity and --server-name replace the whole list."
+            "--identity and --server-name replace the whole list. An identity that is taken off is revoked."
         })
 final class TenantSetCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
@@ -55,6 +55,12 @@ final class TenantSetCommand extends AdminCommand {
             throw misused("found no setting to change; allowed one or more");
         }
         TenantStatus status = cluster.admin(admin -> admin.updateTenant(request.build()));
+        if (request.getSettings().hasIdentities()
+                || request.getResetList().stream()
+                        .anyMatch(path -> path.startsWith("identities"))) {
+            AccessWarnings.ofUnconfirmed(cluster, err());
+            AccessWarnings.ofOpenCluster(cluster, err());
+        }
         print(status, out -> TenantText.show(status, out));
     }
 }

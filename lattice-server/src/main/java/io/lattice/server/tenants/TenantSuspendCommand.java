@@ -25,5 +25,6 @@ final class TenantSuspendCommand extends AdminCommand {
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         say(setActive(cluster, tenant, false), "tenant " + tenant + " is suspended");
+        AccessWarnings.ofUnconfirmed(cluster, err());
     }
 }

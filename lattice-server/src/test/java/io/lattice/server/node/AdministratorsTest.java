@@ -21,6 +21,7 @@ import io.lattice.gateway.security.TlsFiles;
 import io.lattice.proto.etcdserverpb.DefragmentRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.MoveLeaderRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.raft.TestNode;
 import io.lattice.server.config.ConfigLoader;
@@ -78,7 +79,12 @@ final class AdministratorsTest {
             for (String name : List.of("listed", "acme")) {
                 Channel client = connect(name);
                 range(client);
+                defragment(client);
                 assertThatThrownBy(() -> defragment(client))
+                        .hasMessageContaining("allowed one a minute");
+                assertThatThrownBy(() ->
+                                MaintenanceGrpc.newBlockingStub(client)
+                                        .moveLeader(MoveLeaderRequest.getDefaultInstance()))
                         .hasMessageContaining("allowed a certificate in admin.identities");
             }
             Channel unlisted = connect("unlisted");

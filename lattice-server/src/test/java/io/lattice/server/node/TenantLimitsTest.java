@@ -758,7 +758,6 @@ final class TenantLimitsTest {
         List<ThrowingCallable> calls =
                 List.of(
                         () -> maintenance.moveLeader(MoveLeaderRequest.getDefaultInstance()),
-                        () -> maintenance.defragment(DefragmentRequest.getDefaultInstance()),
                         () -> maintenance.downgrade(DowngradeRequest.getDefaultInstance()),
                         () -> cluster.memberAdd(MemberAddRequest.getDefaultInstance()),
                         () -> cluster.memberRemove(MemberRemoveRequest.getDefaultInstance()),

@@ -134,10 +134,10 @@ class AuditLogTest {
     void readsAreLeftOutUnlessWanted() {
         RangeRequest request = RangeRequest.newBuilder().setKey(utf8("k")).build();
 
-        call(new AuditLog(false, new RequestIds(), (_, _) -> "acme"), request);
+        call(new AuditLog(false, new RequestIds(), (_, _) -> "acme", (_, _) -> false), request);
         assertThat(lines.list).isEmpty();
 
-        call(new AuditLog(true, new RequestIds(), (_, _) -> "acme"), request);
+        call(new AuditLog(true, new RequestIds(), (_, _) -> "acme", (_, _) -> false), request);
         assertThat(json()).singleElement().asString().contains("KV/Range");
     }
 
@@ -163,7 +163,11 @@ class AuditLogTest {
 
     private <Q extends Message, R> void call(
             MethodDescriptor<Q, R> method, Q request, Status outcome) {
-        call(new AuditLog(false, new RequestIds(), (_, _) -> "acme"), method, request, outcome);
+        call(
+                new AuditLog(false, new RequestIds(), (_, _) -> "acme", (_, _) -> false),
+                method,
+                request,
+                outcome);
     }
 
     private static <Q extends Message, R> void call(

@@ -1,0 +1,68 @@
+package io.lattice.server.tenants;
+
+import io.grpc.StatusRuntimeException;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.SnapshotRequest;
+import io.lattice.proto.etcdserverpb.SnapshotResponse;
+import io.lattice.proto.etcdserverpb.StatusResponse;
+import io.lattice.server.client.EtcdClient;
+import io.lattice.statemachine.storage.FileTrees;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/// Implements `lattice tenant snapshot`.
+@Command(
+        name = "snapshot",
+        sortOptions = false,
+        description = "Save a tenant's data as a snapshot in etcd's format.")
+final class TenantSnapshotCommand extends MaintenanceCommand {
+    @Parameters(index = "1", paramLabel = "FILE", description = "The file, which must not exist.")
+    private Path file = Path.of("");
+
+    TenantSnapshotCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient client, String tenant) throws IOException, InterruptedException {
+        Path folder = file.toAbsolutePath().getParent();
+        if (folder == null || !Files.isDirectory(folder) || Files.exists(file)) {
+            throw misused(
+                    "FILE: found \"%s\"; allowed a new file in a directory that exists"
+                            .formatted(file));
+        }
+        // This call also finds an endpoint that responds.
+        StatusResponse status = client.status();
+        Path part = Files.createTempFile(folder, "snapshot", ".part");
+        try {
+            download(client, part);
+            FileTrees.sync(part);
+            FileTrees.moveOver(part, file.toAbsolutePath());
+        } finally {
+            Files.deleteIfExists(part);
+        }
+        print(status, out -> out.printf("lattice: tenant %s is saved in %s%n", tenant, file));
+    }
+
+    private static void download(EtcdClient client, Path target) throws IOException {
+        Iterator<SnapshotResponse> parts =
+                client.once(channel ->
+                        MaintenanceGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(LONG_CALL_HOURS, TimeUnit.HOURS)
+                                .snapshot(SnapshotRequest.getDefaultInstance()));
+        try (OutputStream out = Files.newOutputStream(target)) {
+            while (parts.hasNext()) {
+                parts.next().getBlob().writeTo(out);
+            }
+        } catch (StatusRuntimeException e) {
+            throw client.failure(e.getStatus(), e);
+        }
+    }
+}
