@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Tenant;
@@ -35,6 +36,8 @@ import io.lattice.proto.admin.MoveTenantRequest;
 import io.lattice.proto.admin.NodeStatus;
 import io.lattice.proto.admin.PlanBalanceRequest;
 import io.lattice.proto.admin.PlanBalanceResponse;
+import io.lattice.proto.admin.RebuildCatalogRequest;
+import io.lattice.proto.admin.RebuildCatalogResponse;
 import io.lattice.proto.admin.RemoveGroupRequest;
 import io.lattice.proto.admin.RemoveGroupResponse;
 import io.lattice.proto.admin.RemoveNodeRequest;
@@ -332,6 +335,20 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         change(
                 observer,
                 () -> parts.access().close(request.getAdministratorsList(), Admitted.current()));
+    }
+
+    @Override
+    public void rebuildCatalog(
+            RebuildCatalogRequest request, StreamObserver<RebuildCatalogResponse> observer) {
+        change(
+                observer,
+                () ->
+                        parts.groups()
+                                .call(
+                                        StandaloneManifest.GROUP,
+                                        GroupsGrpc.getRebuildCatalogMethod(),
+                                        request,
+                                        TENANT_TIMEOUT));
     }
 
     @Override

@@ -45,6 +45,11 @@ public final class GroupClient {
         this.local = local;
     }
 
+    /// Returns the life of the cluster whose nodes it calls.
+    public ClusterLife life() {
+        return life;
+    }
+
     /// Calls a method for a group.
     public <Q, A> A call(String group, MethodDescriptor<Q, A> method, Q request, Duration timeout)
             throws InterruptedException {

@@ -54,6 +54,7 @@ class RequiredRoleTest {
                         "lattice.admin.v1.Admin/MoveTenant",
                         "lattice.admin.v1.Admin/CancelMove",
                         "lattice.admin.v1.Admin/PlanBalance",
+                        "lattice.admin.v1.Admin/RebuildCatalog",
                         "lattice.admin.v1.Admin/DescribeCluster",
                         "lattice.admin.v1.Admin/DescribeAccess",
                         "lattice.admin.v1.Admin/CloseCluster",

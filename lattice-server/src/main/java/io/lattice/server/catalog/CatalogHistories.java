@@ -13,6 +13,9 @@ import java.util.TreeMap;
 /// For example, a node's copy has `{a: 7}`. A first group with `{a: 7, b: 1}` was restored with all
 /// of those changes. One with `{a: 6, b: 2}` has lost one, although its revision is higher.
 final class CatalogHistories {
+    /// Counts the edits of restores, whose clusters have no life yet.
+    static final String RESTORE = "restore";
+
     private CatalogHistories() {}
 
     /// Returns the history of a catalog that only version 0.3.0 has changed.
@@ -43,6 +46,15 @@ final class CatalogHistories {
         Map<String, Long> changes = new TreeMap<>(one.getChangesMap());
         other.getChangesMap().forEach((life, count) -> changes.merge(life, count, Math::max));
         return CatalogHistory.newBuilder().putAllChanges(changes).build();
+    }
+
+    /// Returns whether one catalog is a later state of another, apart from a restore's own edits. That is
+    /// false if both have changes that the other lacks, or if a restore has merged the other's groups.
+    static boolean supersedes(CatalogCopy later, CatalogCopy earlier) {
+        CatalogHistory made = of(earlier).toBuilder().removeChanges(RESTORE).build();
+        return made.getChangesCount() == 0
+                ? earlier.getDocumentsCount() == 0
+                : union(of(later), made).equals(of(later));
     }
 
     /// Returns whether a catalog may replace a copy without losing any of its changes.

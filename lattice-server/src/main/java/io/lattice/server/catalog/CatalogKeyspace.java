@@ -128,9 +128,10 @@ final class CatalogKeyspace {
 
     WriteCatalogReply write(WriteCatalogRequest request, Deadline deadline)
             throws InterruptedException {
-        List<RivalCopies.Rival> rivals = manifests.rivals();
-        if (!rivals.isEmpty()) {
-            throw RivalCopies.refusal(rivals.getFirst().nodeId());
+        for (RivalCopies.Rival rival : manifests.rivals()) {
+            if (CatalogHistories.supersedes(rival.copy(), manifests.held().copy())) {
+                throw RivalCopies.refusal(rival.nodeId());
+            }
         }
         GroupHandle group = service.member(StandaloneManifest.GROUP);
         Blocking.catchUp(group, deadline);

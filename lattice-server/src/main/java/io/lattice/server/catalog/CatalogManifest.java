@@ -114,7 +114,7 @@ public final class CatalogManifest implements ManifestSource {
             return documents.manifest(defaults, implied);
         }
         DocumentDraft draft = draft(documents);
-        rivals.restrict(draft, defaultTenant);
+        rivals.restrict(copy, draft, defaultTenant);
         return draft.manifest(defaults, implied);
     }
 

@@ -4,6 +4,8 @@ import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
 import io.lattice.proto.manifest.Identities;
 import io.lattice.proto.manifest.TenantDocument;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a catalog that has gone back in time from admitting clients that a later one refuses.
@@ -22,6 +24,33 @@ final class LaterAccess {
         }
         Revocations.record(before, draft);
         Revocations.record(later, draft);
+    }
+
+    /// Applies only the revocations of documents that are neither earlier nor later.
+    static void revoke(DocumentDraft draft, DocumentDraft other) {
+        Set<String> revoked = Set.copyOf(other.access().getRevokedList());
+        DocumentDraft later = new DocumentDraft(draft.impliedGroups());
+        draft.tenants()
+                .forEach((name, own) -> {
+                    TenantDocument.Builder kept = own.toBuilder();
+                    kept.getIdentitiesBuilder()
+                            .clearCertificates()
+                            .addAllCertificates(
+                                    without(own.getIdentities().getCertificatesList(), revoked));
+                    later.tenants().put(name, kept.build());
+                });
+        later.setAccess(
+                draft.access().toBuilder()
+                        .clearAdministrators()
+                        .addAllAdministrators(
+                                without(draft.access().getAdministratorsList(), revoked))
+                        .addAllRevoked(other.access().getRevokedList())
+                        .build());
+        restrict(draft, later);
+    }
+
+    private static List<String> without(List<String> identities, Set<String> revoked) {
+        return identities.stream().filter(identity -> !revoked.contains(identity)).toList();
     }
 
     private static TenantDocument restricted(TenantDocument own, @Nullable TenantDocument later) {

@@ -91,6 +91,9 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         service.handle(GroupsGrpc.getReadCatalogMethod(), keyspace::read);
         service.handle(GroupsGrpc.getWriteCatalogMethod(), keyspace::write);
         service.handle(GroupsGrpc.getDisputeCatalogMethod(), (request, _) -> hear(request));
+        service.handle(
+                GroupsGrpc.getRebuildCatalogMethod(),
+                new CatalogRebuild(keyspace, manifest, groups)::run);
     }
 
     /// Waits until the catalog lists a node that is not in the first group. A node that was listed

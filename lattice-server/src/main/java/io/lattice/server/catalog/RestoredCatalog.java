@@ -32,9 +32,6 @@ import org.jspecify.annotations.Nullable;
 /// revision of the catalog, which is the same on every node that restores with the same options.
 /// One thread owns an instance.
 public final class RestoredCatalog {
-    /// Stands for a life in the catalog's history. The new cluster has none yet.
-    private static final String AUTHOR = "restore";
-
     private final Map<String, KeyValue> stored = new HashMap<>();
     private final CatalogDocuments documents;
     private final DocumentDraft draft;
@@ -132,7 +129,7 @@ public final class RestoredCatalog {
         change.put().forEach((key, json) -> puts.put(key, ByteString.copyFromUtf8(json)));
         puts.put(
                 CatalogKeyspace.CHANGED.toStringUtf8(),
-                CatalogHistories.changedBy(AUTHOR, history).toByteString());
+                CatalogHistories.changedBy(CatalogHistories.RESTORE, history).toByteString());
         HistoryWriter writer = new HistoryWriter(database, restored.id());
         long revision = restored.revision() + 1;
         int sub = 0;

@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Tracks the copies of the catalog that nodes keep because the first group's catalog lacks some of
-/// their changes. Either side may be the right one, so nothing on which they disagree is served
-/// until an operator has decided. Not thread-safe.
+/// their changes. If a copy is simply newer, nothing on which the two disagree is served until an
+/// operator has decided. Any other copy may be that of a forgotten machine, which must not stop a
+/// cluster that has moved on, so only its revocations count. Not thread-safe.
 final class RivalCopies {
     /// A copy is forgotten if its node has not repeated it for this long.
     private static final Duration LIFETIME = Duration.ofSeconds(15);
@@ -48,11 +49,15 @@ final class RivalCopies {
         return byNode.isEmpty();
     }
 
-    /// Takes out of a draft what any rival disagrees with. The default tenant is never suspended,
+    /// Takes out of a catalog's draft what rivals dispute. The default tenant is never suspended,
     /// because administrators reach the cluster through it.
-    void restrict(DocumentDraft draft, String defaultTenant) {
+    void restrict(CatalogCopy catalog, DocumentDraft draft, String defaultTenant) {
         for (Rival rival : all().reversed()) {
             DocumentDraft other = rival.documents.draft();
+            if (!CatalogHistories.supersedes(rival.copy, catalog)) {
+                LaterAccess.revoke(draft, other);
+                continue;
+            }
             draft.tenants()
                     .replaceAll((name, own) ->
                             name.equals(defaultTenant)

@@ -60,6 +60,7 @@ final class Findings {
             }
             found.explainSilence(answers);
         }
+        found.checkLives(Nodes.values(answers));
         view.getGroupsList().forEach(found::checkLeader);
         view.getTenantsList().forEach(found::checkAlarms);
         view.getNodesList().forEach(found::checkNode);
@@ -119,6 +120,34 @@ final class Findings {
             problem(
                     "A node runs, but cannot log the user in. The tenant's group seems to have no leader.",
                     "Start the nodes that are down. A certificate's user needs no login, and gets the whole status.");
+        }
+    }
+
+    private void checkLives(List<NodeReport> reports) {
+        List<String> rivals =
+                reports.stream()
+                        .map(report -> List.copyOf(report.getCatalogRivalsList()))
+                        .max(Comparator.comparingInt(List::size))
+                        .orElse(List.of());
+        Map<String, List<String>> lives =
+                reports.stream()
+                        .filter(report -> !report.getLife().isEmpty())
+                        .collect(
+                                Collectors.groupingBy(
+                                        NodeReport::getLife,
+                                        TreeMap::new,
+                                        Collectors.mapping(
+                                                NodeReport::getNode, Collectors.toList())));
+        if (!rivals.isEmpty()) {
+            problem(
+                    "The catalog in group g1 lacks changes of the copy on %s. Mend this first, because it separates the nodes."
+                            .formatted(String.join(" and ", rivals)),
+                    "If g1 was restored, forced or emptied, send `lattice catalog rebuild --from-node %s` to one of its nodes. If that copy is left over from a former cluster, stop its node."
+                            .formatted(rivals.getFirst()));
+        } else if (lives.size() > 1) {
+            problem(
+                    "The nodes belong to different lives of the cluster: %s.".formatted(lives),
+                    "One is a restored, forced or new cluster. Give clients and --endpoints the nodes of only one.");
         }
     }
 

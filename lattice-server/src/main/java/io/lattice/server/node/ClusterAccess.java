@@ -1,6 +1,7 @@
 package io.lattice.server.node;
 
 import io.grpc.Deadline;
+import io.grpc.Status;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admin.AdminParts;
@@ -136,6 +137,15 @@ final class ClusterAccess implements AutoCloseable {
         GroupHandlers.addTo(service);
         if (own != null) {
             own.addTo(service);
+        } else {
+            service.handle(
+                    GroupsGrpc.getRebuildCatalogMethod(),
+                    (_, _) -> {
+                        throw Status.FAILED_PRECONDITION
+                                .withDescription(
+                                        "lattice: found a control plane, whose manifest `lattice cp apply` changes; allowed a cluster with its own catalog")
+                                .asRuntimeException();
+                    });
         }
         service.handle(GroupsGrpc.getGreetMethod(), this::greet);
         if (own != null && !cluster.join().isEmpty()) {

@@ -21,6 +21,7 @@ import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
+import io.lattice.server.catalog.CatalogManifest;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.BuildVersion;
@@ -101,6 +102,7 @@ final class NodeReports implements NodeViews.Source {
                 NodeReport.newBuilder()
                         .setCluster(config.cluster().name())
                         .setNode(config.cluster().nodeId())
+                        .setLife(parts.groups().life().id())
                         .setVersion(BuildVersion.lattice())
                         .setTenant(viewer.tenant().name())
                         .setManifestState(manifests.source().state().toString())
@@ -113,6 +115,10 @@ final class NodeReports implements NodeViews.Source {
                         .map(Probe::start)
                         .toList();
         addTenants(report, viewer);
+        CatalogManifest catalog = manifests.catalog();
+        if (catalog != null) {
+            report.addAllCatalogRivals(catalog.rivalNodes());
+        }
         if (viewer.isAdministrator()) {
             report.setOpenToUnlisted(isOpenToUnlisted());
             File data = config.paths().dataDir().toFile();

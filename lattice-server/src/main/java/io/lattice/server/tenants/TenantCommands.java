@@ -18,6 +18,7 @@ public final class TenantCommands {
                 new Subcommand("cluster", () -> cluster(environment)),
                 new Subcommand("node", () -> node(environment)),
                 new Subcommand("group", () -> group(environment)),
+                new Subcommand("catalog", () -> catalog(environment)),
                 Subcommand.of("balance", () -> new BalanceCommand(environment)));
     }
 
@@ -58,6 +59,17 @@ public final class TenantCommands {
                 .addSubcommand(new GroupSetCommand(environment))
                 .addSubcommand(new GroupRemoveCommand(environment));
     }
+
+    private static CommandLine catalog(Map<String, String> environment) {
+        return new CommandLine(new CatalogParent())
+                .addSubcommand(new CatalogRebuildCommand(environment));
+    }
+
+    @Command(
+            name = "catalog",
+            description = "Commands about the catalog of tenants, groups and nodes.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class CatalogParent extends ParentCommand {}
 
     @Command(
             name = "tenant",
