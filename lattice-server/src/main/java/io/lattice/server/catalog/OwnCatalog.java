@@ -17,6 +17,7 @@ import io.lattice.proto.peer.DisputeCatalogReply;
 import io.lattice.proto.peer.DisputeCatalogRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.Life;
+import io.lattice.proto.peer.ReadCatalogRequest;
 import io.lattice.proto.peer.WriteCatalogRequest;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
@@ -90,6 +91,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         CatalogKeyspace keyspace = new CatalogKeyspace(service, manifest, life);
         service.handle(GroupsGrpc.getReadCatalogMethod(), keyspace::read);
         service.handle(GroupsGrpc.getWriteCatalogMethod(), keyspace::write);
+        service.handle(GroupsGrpc.getReadLaterCopyMethod(), (request, _) -> laterCopy(request));
         service.handle(GroupsGrpc.getDisputeCatalogMethod(), (request, _) -> hear(request));
         service.handle(
                 GroupsGrpc.getRebuildCatalogMethod(),
@@ -135,7 +137,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         if (member != null) {
             takeUpStored(member);
         } else {
-            var _ = tryRead();
+            catchUp();
         }
         if (member != null && life.isNew() && manifest.current().groups().size() > 1) {
             // Surviving nodes dispute an outdated catalog before this node serves clients by it.
@@ -194,7 +196,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
                         takeUpStored(member);
                     }
                     if (asked || needsPoll()) {
-                        var _ = tryRead();
+                        catchUp();
                     }
                 } catch (IOException | RuntimeException e) {
                     LOG.error("the catalog cannot be followed at the moment", e);
@@ -205,6 +207,54 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         } catch (InterruptedException e) {
             LOG.debug("the node stops", e);
         }
+    }
+
+    /// Reads the catalog. While the first group is away, takes up the latest copy among the members of
+    /// this node's other groups instead, so that a revocation holds on all of them.
+    private void catchUp() throws IOException, InterruptedException {
+        if (tryRead() || !manifest.rivals().isEmpty()) {
+            return;
+        }
+        Map<String, Manifest.Replica> peers = new HashMap<>();
+        manifest.current()
+                .groups()
+                .forEach((name, group) -> {
+                    if (!name.equals(FIRST) && group.hasNode(nodeId)) {
+                        group.members().forEach(member -> peers.put(member.nodeId(), member));
+                    }
+                });
+        peers.remove(nodeId);
+        CallOptions timed = CallOptions.DEFAULT.withDeadline(Blocking.deadline(POLL_PAUSE));
+        for (CatalogCopy copy :
+                groups.callAll(
+                                peers.values(),
+                                GroupsGrpc.getReadLaterCopyMethod(),
+                                manifest.request(),
+                                timed)
+                        .values()) {
+            reading.lockInterruptibly();
+            try {
+                CatalogCopy own = manifest.held().copy();
+                if (ClusterLife.isSame(copy.getLife(), own.getLife())
+                        && copy.getRevision() > own.getRevision()) {
+                    var _ =
+                            manifest.accept(
+                                    copy.toBuilder()
+                                            .clearFirstGroup()
+                                            .addAllFirstGroup(own.getFirstGroupList())
+                                            .build());
+                }
+            } finally {
+                reading.unlock();
+            }
+        }
+    }
+
+    private CatalogCopy laterCopy(ReadCatalogRequest request) {
+        CatalogCopy copy = manifest.held().copy();
+        return copy.getRevision() > request.getKnownRevision()
+                ? copy
+                : CatalogCopy.getDefaultInstance();
     }
 
     /// Reads the catalog, and returns whether that has succeeded within two seconds.

@@ -1,0 +1,186 @@
+package io.lattice.it.tenant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.AuthEnableRequest;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthUserAddRequest;
+import io.lattice.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import io.lattice.proto.etcdserverpb.ClusterGrpc;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.MemberListRequest;
+import io.lattice.proto.etcdserverpb.MemberListResponse;
+import io.lattice.proto.peer.GreetRequest;
+import io.lattice.proto.peer.GroupsGrpc;
+import java.nio.file.Path;
+import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A cluster that was closed while it ran. The first node relays the calls of the tenants in g2.
+@Tag("faults")
+class ClosedClusterTest {
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+    private static final String DENIED = "PERMISSION_DENIED";
+
+    private static GrownCluster grown;
+    private static Certified operator;
+    private static Certified stranger;
+
+    @BeforeAll
+    static void close() {
+        grown =
+                GrownCluster.start(
+                        CLUSTERS,
+                        TestCluster.Plan.secure(
+                                LatticeKind.growing(1, ""), 2, CLUSTERS.directory("closed")),
+                        1);
+        grown.createGroup("g2", 1);
+        operator = Certified.issue(grown, "operator");
+        stranger = Certified.issue(grown, "stranger");
+
+        assertThat(operator.lattice("tenant create early").orThrow().err())
+                .contains("the cluster is open");
+        assertThat(operator.lattice("status").orThrow().out())
+                .contains("Warning: The cluster is open");
+        assertThat(operator.lattice("cluster close --admin=client").err())
+                .contains("the caller's own certificate");
+        assertThat(stranger.get(1)).isEmpty();
+        operator.lattice("cluster close --admin=operator,client").orThrow();
+    }
+
+    private static Certified customer(String name) {
+        assertThat(
+                        operator.lattice(
+                                        "tenant create %s --group=g2 --identity=%1$s --server-name=%1$s.lattice.test"
+                                                .formatted(name))
+                                .orThrow()
+                                .err())
+                .doesNotContain("is open");
+        Certified customer = Certified.issue(grown, name);
+        customer.put(0, "of " + name);
+        return customer;
+    }
+
+    @Test
+    void anUnlistedCertificateGetsNothingEvenAtAServerName() {
+        customer("named");
+
+        assertThat(stranger.get(0)).isEqualTo(DENIED);
+        assertThat(stranger.at("named.lattice.test").get(1)).isEqualTo(DENIED);
+        assertThat(operator.at("named.lattice.test").get(1)).isEqualTo(DENIED);
+        assertThat(operator.lattice("status").orThrow().out()).doesNotContain("is open");
+    }
+
+    @Test
+    void aReplacedAdministratorIsRevoked() {
+        Certified deputy = Certified.issue(grown, "deputy");
+        operator.lattice("cluster close --admin=operator,client,deputy").orThrow();
+        assertThat(deputy.get(1)).isEmpty();
+
+        operator.lattice("cluster close --admin=operator,client").orThrow();
+
+        assertThat(deputy.get(1)).isEqualTo(DENIED);
+        assertThat(operator.lattice("cluster access").orThrow().out())
+                .containsPattern("revoked: .*deputy");
+    }
+
+    @Test
+    void aSharedIdentityStaysWithItsFirstTenantUnlessTheClientChooses() {
+        Certified owner = customer("original");
+        Certified choosing = owner.at("copy.lattice.test");
+
+        operator.lattice(
+                        "tenant create copy --group=g2 --identity=original --server-name=copy.lattice.test")
+                .orThrow();
+
+        assertThat(owner.get(0)).isEqualTo("of original");
+        assertThat(choosing.get(0)).isEmpty();
+        MemberListResponse members =
+                choosing.call(
+                        0,
+                        channel ->
+                                ClusterGrpc.newBlockingStub(channel)
+                                        .memberList(MemberListRequest.getDefaultInstance()));
+        assertThat(members.getMembers(0).getClientURLsList())
+                .containsExactly(
+                        "https://copy.lattice.test:" + grown.cluster().node(0).clientPort());
+    }
+
+    @Test
+    void tenantsAndNodesShareNoIdentity() {
+        Certified owner = customer("posing");
+        ThrowingCallable greet =
+                () ->
+                        owner.callPort(
+                                0,
+                                grown.cluster().node(0).raftPort(),
+                                channel ->
+                                        GroupsGrpc.newBlockingStub(channel)
+                                                .greet(GreetRequest.getDefaultInstance()));
+
+        assertThatThrownBy(greet).hasMessageContaining("allowed a node's");
+        assertThat(operator.lattice("tenant set posing --identity=localhost").err())
+                .contains("which a node's certificate has");
+        operator.lattice("tenant set posing --identity=successor").orThrow();
+        assertThatThrownBy(greet).hasMessageContaining("allowed a node's");
+    }
+
+    @Test
+    void anAdministratorLooksAfterATenantWithUsers(@TempDir Path folder) {
+        Certified owner = customer("kept");
+        owner.put(0, "a mistake");
+        AlarmRequest alarm =
+                AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                        .setAlarm(AlarmType.NOSPACE)
+                        .setMemberID(1)
+                        .build();
+        owner.call(
+                0,
+                channel -> {
+                    MaintenanceGrpc.newBlockingStub(channel).alarm(alarm);
+                    var auth = AuthGrpc.newBlockingStub(channel);
+                    for (String user : List.of("root", "kept")) {
+                        auth.userAdd(
+                                AuthUserAddRequest.newBuilder()
+                                        .setName(user)
+                                        .setPassword("secret")
+                                        .build());
+                        auth.userGrantRole(
+                                AuthUserGrantRoleRequest.newBuilder()
+                                        .setUser(user)
+                                        .setRole("root")
+                                        .build());
+                    }
+                    return auth.authEnable(AuthEnableRequest.getDefaultInstance());
+                });
+
+        assertThat(operator.lattice("tenant disarm kept").orThrow().out())
+                .contains("no longer has the alarm");
+        operator.lattice("du --tenant=kept").orThrow();
+        operator.lattice("undo --tenant=kept --revision=3 --yes").orThrow();
+        assertThat(operator.lattice("tenant compact kept --yes").orThrow().out())
+                .contains("begins at revision 4");
+        operator.lattice("tenant defragment kept").orThrow();
+        assertThat(owner.get(0)).isEqualTo("of kept");
+        operator.lattice("tenant suspend kept").orThrow();
+        operator.lattice("tenant snapshot kept " + folder.resolve("kept.db")).orThrow();
+
+        assertThat(folder.resolve("kept.db")).isNotEmptyFile();
+        assertThat(stranger.lattice("du --tenant=kept").err()).contains("may not use");
+        assertThat(grown.cluster().logTails())
+                .contains("operator] looks after tenant kept", "tenant kept is suspended");
+    }
+}

@@ -1,0 +1,83 @@
+package io.lattice.it.tenant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Nodes of an open cluster that did not see an identity being taken off.
+@Tag("faults")
+class MissedRevocationTest {
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+    private static final String DENIED = "PERMISSION_DENIED";
+
+    @Test
+    void theyRefuseItAlthoughTheFirstGroupIsAway() {
+        GrownCluster grown =
+                GrownCluster.start(
+                        CLUSTERS,
+                        TestCluster.Plan.secure(
+                                LatticeKind.growing(1, ""), 4, CLUSTERS.directory("missed")),
+                        1);
+        TestCluster cluster = grown.cluster();
+        int member = 2;
+        int relaying = 3;
+        grown.createGroup("g2", 1, member);
+        Certified operator = Certified.issue(grown, "operator");
+        Certified kept = Certified.issue(grown, "kept");
+        Certified revoked = Certified.issue(grown, "revoked");
+        operator.lattice("tenant create acme --group=g2 --identity=kept --identity=revoked")
+                .orThrow();
+        revoked.put(relaying, "secret");
+        grown.await("the member knows the tenant", () -> revoked.get(member).equals("secret"));
+
+        cluster.kill(member);
+        cluster.kill(relaying);
+        assertThat(operator.lattice("tenant set acme --identity=kept").orThrow().err())
+                .contains(cluster.node(member).name() + " has not confirmed");
+        grown.await("a member knows the change", () -> revoked.get(1).equals(DENIED));
+        cluster.kill(0);
+        cluster.startNode(member);
+        cluster.startNode(relaying);
+
+        grown.await(
+                "g2 serves",
+                () -> kept.get(member).equals("secret") && kept.get(relaying).equals("secret"));
+        assertThat(revoked.get(member)).isEqualTo(DENIED);
+        assertThat(revoked.get(relaying)).isIn(DENIED, "UNAVAILABLE");
+    }
+
+    @Test
+    void aReplacedDiskLearnsWhatAConfigurationFileOnceListed() throws IOException {
+        // The nodes' certificate has the name `server`, which must not keep them apart.
+        LatticeKind kind =
+                new LatticeKind("[tenants.tenant.acme]\nidentities = [\"server\", \"former\"]");
+        GrownCluster grown =
+                GrownCluster.start(
+                        CLUSTERS, TestCluster.Plan.secure(kind, 3, CLUSTERS.directory("files")), 3);
+        TestCluster cluster = grown.cluster();
+        Certified former = Certified.issue(grown, "former");
+        former.put(0, "secret");
+
+        cluster.killAll();
+        cluster.wipe(2);
+        for (int node = 0; node < cluster.size(); node++) {
+            Path config = cluster.node(node).config();
+            Files.writeString(config, Files.readString(config).replace("\"former\"", "\"next\""));
+            cluster.startNode(node);
+        }
+        cluster.awaitReady();
+
+        assertThat(former.get(0)).isEqualTo(DENIED);
+        grown.await("the new disk has the revocation", () -> former.get(2).equals(DENIED));
+        assertThat(Certified.issue(grown, "stranger").get(2)).isEmpty();
+    }
+}
