@@ -221,12 +221,13 @@ public final class ClusterCatalog {
     /// Makes the reachable nodes read the documents. A node that does not know a new tenant yet
     /// would take its clients for those of the default tenant.
     ///
-    /// @return the ids of the nodes that have not confirmed it
+    /// @return the ids of the nodes that have not confirmed it, or whose version knows no revocations
     Set<String> announce() throws InterruptedException {
         Map<String, Manifest.Replica> nodes = store.read().manifest().nodes();
         groups.greet(nodes.values(), true, SURVEY_TIMEOUT)
                 .forEach((id, state) -> {
-                    if (!state.getUnconfirmed()) {
+                    if (!state.getUnconfirmed()
+                            && state.getFeatureLevel() >= FeatureLevel.IDENTITIES) {
                         nodes.remove(id);
                     }
                 });

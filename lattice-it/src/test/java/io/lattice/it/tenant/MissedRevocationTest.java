@@ -57,9 +57,10 @@ class MissedRevocationTest {
 
     @Test
     void aReplacedDiskLearnsWhatAConfigurationFileOnceListed() throws IOException {
-        // The nodes' certificate has the name `server`, which must not keep them apart.
+        // The tenant also lists the nodes' identities, which must not keep them apart.
         LatticeKind kind =
-                new LatticeKind("[tenants.tenant.acme]\nidentities = [\"server\", \"former\"]");
+                new LatticeKind(
+                        "[tenants.tenant.acme]\nidentities = [\"server\", \"host0\", \"host1\", \"host2\", \"former\"]");
         GrownCluster grown =
                 GrownCluster.start(
                         CLUSTERS, TestCluster.Plan.secure(kind, 3, CLUSTERS.directory("files")), 3);
@@ -70,8 +71,14 @@ class MissedRevocationTest {
         cluster.killAll();
         cluster.wipe(2);
         for (int node = 0; node < cluster.size(); node++) {
+            cluster.tls()
+                    .issueClient("host" + node, "DNS:localhost,IP:" + cluster.node(node).host());
             Path config = cluster.node(node).config();
-            Files.writeString(config, Files.readString(config).replace("\"former\"", "\"next\""));
+            Files.writeString(
+                    config,
+                    Files.readString(config)
+                            .replace("/server.", "/host" + node + ".")
+                            .replace("\"former\"", "\"next\""));
             cluster.startNode(node);
         }
         cluster.awaitReady();

@@ -36,7 +36,7 @@ final class AccessWarnings {
     static void ofUnconfirmed(AccessStatus access, PrintWriter err) {
         for (String node : access.getUnconfirmedNodesList()) {
             err.printf(
-                    "lattice: warning: node %s has not confirmed the latest change. If it runs but is cut off, it serves its own groups by the earlier rules. `lattice cluster access` asks it again%n",
+                    "lattice: warning: node %s has not confirmed the latest change. If it is cut off or runs an older version, it may admit clients that the others refuse. `lattice cluster access` asks it again%n",
                     node);
         }
     }
