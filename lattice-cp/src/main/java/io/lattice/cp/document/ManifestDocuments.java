@@ -38,7 +38,7 @@ public final class ManifestDocuments {
     /// The key of the access document.
     public static final String ACCESS = PREFIX + "access";
 
-    static final String TENANTS = PREFIX + "tenants/";
+    public static final String TENANTS = PREFIX + "tenants/";
     static final String GROUPS = PREFIX + "groups/";
     static final String NODES = PREFIX + "nodes/";
 
@@ -85,7 +85,7 @@ public final class ManifestDocuments {
     }
 
     /// Returns as much of the documents as can be parsed, whether or not they are valid.
-    static DocumentDraft readable(Map<String, ByteString> values) {
+    public static DocumentDraft readable(Map<String, ByteString> values) {
         DocumentDraft draft = new DocumentDraft(Set.of());
         values.forEach((key, value) -> read(key, value, draft, new ArrayList<>()));
         return draft;

@@ -16,6 +16,7 @@ import io.lattice.proto.peer.GroupState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
 /// Removes a group from the catalog. The tenants of a lost group keep their documents and are placed
@@ -28,7 +29,12 @@ record GroupRemoval(ClusterCatalog catalog, GroupClient groups, RemoveGroupReque
         String name = request.getName();
         CatalogStore.Version read = catalog.read();
         DocumentDraft documents = read.draft();
-        if (name.equals(StandaloneManifest.GROUP)) {
+        SortedSet<String> names = documents.groupNames();
+        // The first group's log gives the cluster its life.
+        if (name.equals(
+                names.contains(StandaloneManifest.GROUP)
+                        ? StandaloneManifest.GROUP
+                        : names.getFirst())) {
             throw refusal("found the first group, %s; allowed any other group".formatted(name));
         }
         if (!name.isEmpty()

@@ -70,6 +70,7 @@ public final class NodeChanges {
                     GroupState state = states.getOrDefault(name, GroupState.getDefaultInstance());
                     cluster.addGroupsBuilder()
                             .setName(name)
+                            .setId(group.id())
                             .addAllNodes(
                                     group.members().stream().map(Manifest.Replica::nodeId).toList())
                             .setReady(state.getFeatureLevel() >= FeatureLevel.TENANTS)

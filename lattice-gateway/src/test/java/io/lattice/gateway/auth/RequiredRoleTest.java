@@ -59,6 +59,10 @@ class RequiredRoleTest {
                         "lattice.admin.v1.Admin/DescribeAccess",
                         "lattice.admin.v1.Admin/CloseCluster",
                         "lattice.admin.v1.Admin/AddNode",
+                        "lattice.admin.v1.Admin/ListCopies",
+                        "lattice.admin.v1.Admin/EraseCopy",
+                        "lattice.admin.v1.Admin/UpdateGroup",
+                        "lattice.admin.v1.Admin/RemoveGroup",
                         "lattice.admin.v1.Admin/RemoveNode",
                         "lattice.admin.v1.Admin/CreateGroup");
     }

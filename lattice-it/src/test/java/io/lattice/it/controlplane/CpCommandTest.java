@@ -89,6 +89,44 @@ class CpCommandTest {
         assertThat(mended.out()).contains("(what is there can't be read)", "applied at revision 5");
     }
 
+    @Test
+    void aPrunedNameReturnsOnlyToItsOwnerAndAGroupKeepsItsId() throws Exception {
+        TestCluster cp = CLUSTERS.secure("pruned", new EtcdKind(false), 1);
+        String owned =
+                MANIFEST.replace(
+                        "\"quotas\"",
+                        "\"identities\": {\"certificates\": [\"first\"]}, \"quotas\"");
+        String first = file("first.json", owned).toString();
+        apply(cp, null, "--yes", first).orThrow();
+        apply(
+                        cp,
+                        null,
+                        "--yes",
+                        "--prune",
+                        file("without.json", MANIFEST.replace("acme", "other")).toString())
+                .orThrow();
+
+        Command.Result refused =
+                apply(
+                        cp,
+                        null,
+                        "--yes",
+                        file(
+                                        "second.json",
+                                        owned.replace("first", "second")
+                                                .replace(
+                                                        "\"replicas\"",
+                                                        "\"id\": \"x\", \"replicas\""))
+                                .toString());
+
+        assertThat(refused.err())
+                .contains(
+                        "found [second] for the data of a pruned tenant; allowed its former [first]",
+                        "id: found \"x\"");
+        assertThat(apply(cp, null, "--yes", first).orThrow().out())
+                .contains("+ /clustor/v1/tenants/acme");
+    }
+
     /// More than a transaction of etcd may compare.
     @Test
     void aManifestOfManyGroupsIsChangedInParts() throws Exception {

@@ -274,8 +274,8 @@ class GrowingClusterTest {
         cluster.startAll();
 
         grown.await("acme is served", () -> grown.get(0, "acme", "k").equals("v"));
-        assertThat(grown.show("unused").getState()).isEqualTo(TenantStatus.State.MISSING);
-        grown.createTenant("unused", "");
+        grown.await(
+                "the saved empty tenant is served", () -> grown.get(0, "unused", "k").isEmpty());
         assertThat(grown.put(0, "unused", "k", "v")).isEqualTo(2);
         cluster.close();
     }

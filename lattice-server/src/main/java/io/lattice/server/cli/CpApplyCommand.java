@@ -73,11 +73,12 @@ final class CpApplyCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         ManifestFiles manifest = CpFiles.read(files);
-        try (ControlPlaneClient client = connection.open(environment)) {
+        try (ControlPlaneClient client = connection.open(environment);
+                ControlPlaneClient notes = connection.open(environment, PrunedTenants.PREFIX)) {
             Reading reading = client.read();
             return switch (manifest.over(reading.values(), prune)) {
                 case ManifestDocuments.Outcome.Good(ManifestDocuments documents) ->
-                        apply(client, reading, documents);
+                        apply(client, notes, reading, documents);
                 case ManifestDocuments.Outcome.Refused refused ->
                         CpFiles.report(refused.problems(), spec.commandLine().getErr());
             };
@@ -87,13 +88,23 @@ final class CpApplyCommand implements Callable<Integer> {
         }
     }
 
-    private int apply(ControlPlaneClient client, Reading reading, ManifestDocuments documents)
+    private int apply(
+            ControlPlaneClient client,
+            ControlPlaneClient notes,
+            Reading reading,
+            ManifestDocuments documents)
             throws IOException {
-        List<Problem> problems =
-                ManifestDocuments.parse(reading.values())
-                                instanceof ManifestDocuments.Outcome.Good(ManifestDocuments before)
-                        ? ManifestSteps.problemsOfEdit(before, documents)
-                        : List.of();
+        PrunedTenants pruned =
+                new PrunedTenants(
+                        notes,
+                        ManifestDocuments.readable(reading.values()).tenants(),
+                        documents.tenants(),
+                        spec.commandLine().getErr());
+        List<Problem> problems = new ArrayList<>(pruned.problems());
+        if (ManifestDocuments.parse(reading.values())
+                instanceof ManifestDocuments.Outcome.Good(ManifestDocuments before)) {
+            problems.addAll(ManifestSteps.problemsOfEdit(before, documents));
+        }
         if (!problems.isEmpty()) {
             return CpFiles.report(problems, spec.commandLine().getErr());
         }
@@ -111,6 +122,7 @@ final class CpApplyCommand implements Callable<Integer> {
         if (!yes && !agreed(out)) {
             throw new IOException("nothing was changed");
         }
+        pruned.note();
         return commit(client, reading, documents, difference);
     }
 

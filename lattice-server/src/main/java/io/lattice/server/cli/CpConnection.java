@@ -69,13 +69,19 @@ final class CpConnection {
     /// @throws ConfigException if the configuration file is invalid
     /// @throws IOException if the certificates cannot be used
     ControlPlaneClient open(Map<String, String> environment) throws ConfigException, IOException {
+        return open(environment, ManifestDocuments.PREFIX);
+    }
+
+    /// Does the same for the keys under another prefix.
+    ControlPlaneClient open(Map<String, String> environment, String prefix)
+            throws ConfigException, IOException {
         Logging.errorsOnly();
         Path file = config;
         if ((file == null) == endpoints.isEmpty()) {
             throw misused("--config FILE, or --endpoints URL,…: one of them is needed");
         }
         if (file == null) {
-            return client(urls(), tlsFiles());
+            return client(urls(), tlsFiles(), prefix);
         }
         if (ca != null || certificate != null || key != null) {
             throw misused("--cacert, --cert and --key go with --endpoints only");
@@ -85,7 +91,7 @@ final class CpConnection {
         if (controlPlane.endpoints().isEmpty()) {
             throw misused(file + ": found no control_plane.endpoints; allowed one or more");
         }
-        return client(controlPlane.endpoints(), controlPlane.tls());
+        return client(controlPlane.endpoints(), controlPlane.tls(), prefix);
     }
 
     private ParameterException misused(String text) {
@@ -128,7 +134,8 @@ final class CpConnection {
         return new TlsFiles(chain, chainKey, trusted);
     }
 
-    private ControlPlaneClient client(List<URI> urls, @Nullable TlsFiles files) throws IOException {
+    private ControlPlaneClient client(List<URI> urls, @Nullable TlsFiles files, String prefix)
+            throws IOException {
         boolean secure = urls.stream().anyMatch(url -> "https".equals(url.getScheme()));
         if (secure && files == null) {
             throw misused("https endpoints need --cacert, --cert and --key");
@@ -138,7 +145,6 @@ final class CpConnection {
             SwappableTls material = new SwappableTls(TlsMaterial.load(files));
             tls = new ClientTls(material.keyManager(), material.trustManager());
         }
-        return new ControlPlaneClient(
-                urls, tls, ManifestDocuments.PREFIX, PATIENCE, System::nanoTime);
+        return new ControlPlaneClient(urls, tls, prefix, PATIENCE, System::nanoTime);
     }
 }

@@ -58,8 +58,8 @@ abstract class AdminCommand extends ClusterCommand {
         return true;
     }
 
-    /// Makes a call that removes something that has just existed. If that is not found, the response to
-    /// an earlier attempt was lost, and the result is `done`.
+    /// Makes a call, and returns `done` if its subject is not found. An earlier attempt, whose response was
+    /// lost, may have removed it.
     static <T> T unlessGone(
             EtcdClient cluster, Function<AdminGrpc.AdminBlockingStub, T> call, T done)
             throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
 import io.lattice.proto.admin.TenantCopies;
 import io.lattice.proto.admin.TenantCopy;
+import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.Confirmation;
@@ -44,12 +45,31 @@ final class TenantEraseCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        TenantCopies found = cluster.admin(admin -> admin.listCopies(named(tenant)));
         if (dataGroup == null) {
-            eraseTenant(cluster, found);
+            eraseTenant(cluster, tenantOrCopies(cluster));
         } else {
-            eraseCopy(cluster, found, dataGroup);
+            eraseCopy(cluster, copies(cluster), dataGroup);
         }
+    }
+
+    private TenantCopies copies(EtcdClient cluster) throws IOException, InterruptedException {
+        return cluster.admin(admin -> admin.listCopies(named(tenant)));
+    }
+
+    /// Asks for the tenant first, because older nodes cannot list copies.
+    private TenantCopies tenantOrCopies(EtcdClient cluster)
+            throws IOException, InterruptedException {
+        TenantStatus status =
+                unlessGone(
+                        cluster,
+                        admin -> admin.getTenant(named(tenant)),
+                        TenantStatus.getDefaultInstance());
+        return status.hasDocument()
+                ? TenantCopies.newBuilder()
+                        .setDocument(status.getDocument())
+                        .addAllCopies(status.getCopiesList())
+                        .build()
+                : copies(cluster);
     }
 
     private void eraseCopy(EtcdClient cluster, TenantCopies found, String group)
