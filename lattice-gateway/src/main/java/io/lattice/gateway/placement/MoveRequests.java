@@ -135,7 +135,8 @@ public final class MoveRequests {
         }
     }
 
-    /// Ends a move in the log of the tenant's group, unless that group has released the tenant.
+    /// Ends a move in the log of the tenant's group, unless that group has released the tenant to a
+    /// target that can still serve it.
     public TenantStatus cancel(String name) throws InterruptedException {
         TenantDocument document = ClusterCatalog.tenant(catalog.read().draft(), name);
         if (document.getMoveTo().isEmpty()) {
@@ -151,6 +152,11 @@ public final class MoveRequests {
                             Mover.cancellation(document.getMoveEpoch(), "it was cancelled"),
                             ClusterCatalog.CALL_TIMEOUT);
         } catch (RefusalException e) {
+            if (hasLostCopy(name, document)) {
+                new MoveResults(catalog, keyspace, document.getMoveEpoch())
+                        .failed("group %s has lost its copy".formatted(document.getMoveTo()));
+                return listing.show(name);
+            }
             throw Status.FAILED_PRECONDITION
                     .withDescription(
                             "lattice: it is too late to cancel: group %s has given the tenant %s up"
@@ -161,5 +167,20 @@ public final class MoveRequests {
         new MoveResults(catalog, keyspace, document.getMoveEpoch())
                 .failed(ended.getMove().getFailure());
         return listing.show(name);
+    }
+
+    /// Returns whether the target of a move has gone back to before the copy was complete.
+    private boolean hasLostCopy(String name, TenantDocument document) throws InterruptedException {
+        GroupState target =
+                catalog.survey(
+                                List.of(document.getMoveTo()),
+                                _ -> List.of(StandaloneManifest.keyspace(name)))
+                        .get(document.getMoveTo());
+        if (target == null) {
+            return false;
+        }
+        Residence copy = target.getKeyspaces(0).getResidence();
+        return copy.getSince() < document.getMoveEpoch()
+                || (copy.getState() == Residence.State.INCOMING && !copy.getWhole());
     }
 }
