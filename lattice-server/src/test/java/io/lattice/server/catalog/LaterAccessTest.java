@@ -1,55 +1,65 @@
 package io.lattice.server.catalog;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.proto.manifest.AccessDocument;
+import io.lattice.proto.manifest.Identities;
+import io.lattice.proto.manifest.TenantDocument;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Set;
-import io.lattice.cp.document.DocumentDraft;
-import io.lattice.proto.manifest.Identities;
 import org.junit.jupiter.params.provider.CsvSource;
-import io.lattice.proto.manifest.AccessDocument;
-import java.util.List;
-import io.lattice.proto.manifest.TenantDocument;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class LaterAccessTest {
-private static DocumentDraft acme(String id, String... certificates) {
-DocumentDraft draft = new DocumentDraft(Set.of("g1"));
-TenantDocument.Builder tenant = TenantDocument.newBuilder().setId(id);
-tenant.getIdentitiesBuilder().addAllCertificates(List.of(certificates)).addServerNames("acme.test");
-draft.tenants().put("acme", tenant.build());
-return draft; }
+    private static DocumentDraft acme(String id, String... certificates) {
+        DocumentDraft draft = new DocumentDraft(Set.of("g1"));
+        TenantDocument.Builder tenant = TenantDocument.newBuilder().setId(id);
+        tenant.getIdentitiesBuilder()
+                .addAllCertificates(List.of(certificates))
+                .addServerNames("acme.test");
+        draft.tenants().put("acme", tenant.build());
+        return draft;
+    }
 
-private static Identities identities(DocumentDraft draft) { return draft.tenants().get("acme").getIdentities(); }
+    private static Identities identities(DocumentDraft draft) {
+        return draft.tenants().get("acme").getIdentities();
+    }
 
-@Test void aTenantGetsItsLaterCertificatesAndTheClusterStaysClosed() {
-DocumentDraft draft = acme("1", "old");
-DocumentDraft later = acme("1", "new");
-later.setAccess(AccessDocument.newBuilder().addAdministrators("operator").build());
+    @Test
+    void aTenantGetsItsLaterCertificatesAndTheClusterStaysClosed() {
+        DocumentDraft draft = acme("1", "old");
+        DocumentDraft later = acme("1", "new");
+        later.setAccess(AccessDocument.newBuilder().addAdministrators("operator").build());
 
-LaterAccess.restrict(draft, later);
+        LaterAccess.restrict(draft, later);
 
-assertThat(identities(draft)).isEqualTo(identities(later));
-assertThat(draft.access().getRevokedList()).containsExactly("old");
-assertThat(draft.access().getAdministratorsList()).containsExactly("operator"); }
+        assertThat(identities(draft)).isEqualTo(identities(later));
+        assertThat(draft.access().getRevokedList()).containsExactly("old");
+        assertThat(draft.access().getAdministratorsList()).containsExactly("operator");
+    }
 
-@ParameterizedTest @CsvSource({"1,2", "'',2", "'',''"})
-void neitherOwnerOfAReusedNameReachesTheFormerData(String formerId, String laterId) {
-DocumentDraft draft = acme(formerId, "former");
+    @ParameterizedTest
+    @CsvSource({"1,2", "'',2", "'',''"})
+    void neitherOwnerOfAReusedNameReachesTheFormerData(String formerId, String laterId) {
+        DocumentDraft draft = acme(formerId, "former");
 
-LaterAccess.restrict(draft, acme(laterId, "later"));
+        LaterAccess.restrict(draft, acme(laterId, "later"));
 
-assertThat(identities(draft)).isEqualTo(Identities.getDefaultInstance());
-assertThat(draft.access().getRevokedList()).containsExactlyInAnyOrder("former", "later"); }
+        assertThat(identities(draft)).isEqualTo(Identities.getDefaultInstance());
+        assertThat(draft.access().getRevokedList()).containsExactlyInAnyOrder("former", "later");
+    }
 
-@Test void anUnrelatedCatalogOnlyRevokes() {
-DocumentDraft draft = acme("1", "stolen", "kept");
-DocumentDraft other = acme("1", "unknown");
-other.setAccess(AccessDocument.newBuilder().addRevoked("stolen").build());
+    @Test
+    void anUnrelatedCatalogOnlyRevokes() {
+        DocumentDraft draft = acme("1", "stolen", "kept");
+        DocumentDraft other = acme("1", "unknown");
+        other.setAccess(AccessDocument.newBuilder().addRevoked("stolen").build());
 
-LaterAccess.revoke(draft, other);
+        LaterAccess.revoke(draft, other);
 
-assertThat(identities(draft).getCertificatesList()).containsExactly("kept");
-assertThat(draft.access().getRevokedList()).containsExactly("stolen"); }
+        assertThat(identities(draft).getCertificatesList()).containsExactly("kept");
+        assertThat(draft.access().getRevokedList()).containsExactly("stolen");
+    }
 }
