@@ -14,6 +14,7 @@ import io.lattice.proto.command.Command;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
+import io.lattice.raft.ClusterLife;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Outcome;
@@ -32,11 +33,13 @@ public final class BackupHandlers {
 
     private final TenantDirectory directory;
     private final String target;
+    private final ClusterLife life;
     private final ImportProgress imports;
 
-    private BackupHandlers(TenantDirectory directory, String target) {
+    private BackupHandlers(TenantDirectory directory, String target, ClusterLife life) {
         this.directory = directory;
         this.target = target;
+        this.life = life;
         this.imports = new ImportProgress(name -> directory.tenants().get().named(name) != null);
     }
 
@@ -44,8 +47,8 @@ public final class BackupHandlers {
     ///
     /// @param target where this node writes backups; empty if it writes none
     public static BackupHandlers addTo(
-            GroupsService service, TenantDirectory directory, String target) {
-        BackupHandlers handlers = new BackupHandlers(directory, target);
+            GroupsService service, TenantDirectory directory, String target, ClusterLife life) {
+        BackupHandlers handlers = new BackupHandlers(directory, target, life);
         service.handle(GroupsGrpc.getBackupStatusMethod(), (_, _) -> handlers.status());
         service.handle(GroupsGrpc.getRequestBackupMethod(), handlers::request);
         service.handle(GroupsGrpc.getDescribeImportMethod(), handlers::describeImport);
@@ -60,6 +63,7 @@ public final class BackupHandlers {
     BackupStatusResponse status() {
         return BackupStatusResponse.newBuilder()
                 .setTarget(target)
+                .setClusterLife(life.id())
                 .setSecond(Instant.now().getEpochSecond())
                 .addAllTenants(directory.hosted().stream().map(HostedTenant::backup).toList())
                 .build();
@@ -79,6 +83,9 @@ public final class BackupHandlers {
                     }
                     if (request.getAcceptChange()) {
                         mark.setAcceptedBase(mark.getRequestedBase());
+                    }
+                    if (request.getTakeOver()) {
+                        mark.setTakeOverRequest(mark.getRequests() + 1);
                     }
                     return mark.setRequests(mark.getRequests() + 1);
                 }),

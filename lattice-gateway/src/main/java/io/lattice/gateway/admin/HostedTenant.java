@@ -15,6 +15,7 @@ import io.lattice.statemachine.mvcc.TimeMarks;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A tenant together with this node's member of the Raft group that holds it.
@@ -55,6 +56,18 @@ public record HostedTenant(Tenant tenant, GroupHandle group) {
         return mark.getHeld() && mark.getBase().getSequence() >= mark.getChainStart();
     }
 
+    /// Returns the most urgent problem that a mark records, or an empty string.
+    public static String problem(BackupMark mark) {
+        return Stream.of(
+                        mark.getSegmentFailure(),
+                        mark.getBaseFailure(),
+                        mark.getConflict(),
+                        mark.getPruneFailure())
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
     private static TenantBackup.State backupState(Keyspace state, int featureLevel) {
         BackupMark mark = state.backup();
         if (featureLevel < FeatureLevel.BACKUPS) {
@@ -63,7 +76,7 @@ public record HostedTenant(Tenant tenant, GroupHandle group) {
         if (state.isArriving()) {
             return TenantBackup.State.ARRIVING;
         }
-        if (!mark.getSegmentFailure().isEmpty() || !mark.getBaseFailure().isEmpty()) {
+        if (!problem(mark).isEmpty()) {
             return TenantBackup.State.FAILING;
         }
         if (isRestorable(mark)) {

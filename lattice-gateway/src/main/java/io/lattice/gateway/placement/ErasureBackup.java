@@ -38,7 +38,7 @@ record ErasureBackup(
             erasures.record(tenant, state.getBackupTimeline());
         } catch (IOException e) {
             warnings.add(
-                    "the backup does not know of the erasure (%s). Delete the folder %s there before the name is used again, or a restore of the cluster brings its data back"
+                    "the backup does not know of the erasure (%s). It keeps the data of %s, and `lattice backup prune` does not delete it"
                             .formatted(e.getMessage(), tenant));
         }
         return String.join("; ", warnings);

@@ -35,6 +35,7 @@ public final class RestoredCatalog {
     private final Map<String, KeyValue> stored = new HashMap<>();
     private final CatalogDocuments documents;
     private final DocumentDraft draft;
+    private final Map<String, TenantDocument> savedTenants;
     private CatalogHistory history;
 
     /// Reads the catalog of a store.
@@ -47,7 +48,13 @@ public final class RestoredCatalog {
         this.documents =
                 CatalogManifest.parse(copy, CatalogDocuments.empty(StandaloneManifest.GROUP));
         this.draft = documents.draft();
+        this.savedTenants = Map.copyOf(draft.tenants());
         this.history = copy.getHistory();
+    }
+
+    /// Returns the tenants' documents as the backup has them, by name.
+    public Map<String, TenantDocument> savedTenants() {
+        return savedTenants;
     }
 
     /// Returns a tenant's document, or null if there is none.

@@ -130,7 +130,10 @@ final class ClusterAccess implements AutoCloseable {
                         directory,
                         client,
                         BackupHandlers.addTo(
-                                service, directory, Objects.toString(config.backup().to(), "")),
+                                service,
+                                directory,
+                                Objects.toString(config.backup().to(), ""),
+                                life),
                         catalog,
                         erasures,
                         config.tenants().defaultTenant());

@@ -146,7 +146,8 @@ public final class LatticeNode {
         this.tenants = new LiveTenants(seen::update, config.tenants().defaultTenant());
         NodeIdentities nodes = new NodeIdentities(tenants);
         PeerTls dialing = RaftMapping.guardedTls(config.cluster(), peerTls, nodes);
-        this.backup = config.backup().to() == null ? null : new BackupShipper(config.backup());
+        this.backup =
+                config.backup().to() == null ? null : new BackupShipper(config.backup(), life);
         this.access =
                 new ClusterAccess(
                         config,
@@ -484,9 +485,7 @@ public final class LatticeNode {
         health.enterTerminalState();
         status.serving(false);
         certificates.close();
-        if (backup != null) {
-            backup.close();
-        }
+
         try {
             groups.stopChanging();
             raft.handOver(HAND_OVER_TIME);
@@ -500,6 +499,9 @@ public final class LatticeNode {
             boolean drained = clientPort.drain(drainTimeout);
             if (!relay.drain(drainTimeout.minusNanos(System.nanoTime() - began)) || !drained) {
                 LOG.info("calls are still in flight after the drain timeout: they were cut off");
+            }
+            if (backup != null) {
+                backup.finish();
             }
             // Only after the drain, because lease time must keep advancing while calls finish.
             groups.stop();

@@ -1,5 +1,6 @@
 package io.lattice.server.observability;
 
+import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.prometheus.client.Collector;
 import java.util.HashMap;
@@ -32,7 +33,7 @@ final class BackupMetrics {
 
     private void progress(String tenant, BackupState.On on) {
         BackupMark mark = on.backup().getMark();
-        boolean failing = !mark.getSegmentFailure().isEmpty() || !mark.getBaseFailure().isEmpty();
+        boolean failing = !HostedTenant.problem(mark).isEmpty();
         family(
                         "lattice_backup_lag_seconds",
                         "The age of the oldest change that is not backed up; 0 if there is none.")
@@ -43,7 +44,9 @@ final class BackupMetrics {
                         "lattice_backup_restorable",
                         "1 if that revision can be restored, or if the tenant was never used.")
                 .add(on.restorable() ? 1 : 0, tenant);
-        family("lattice_backup_failing", "1 if the last attempt at a segment or a base failed.")
+        family(
+                        "lattice_backup_failing",
+                        "1 if the last segment, base or pruning failed, or if another timeline competes.")
                 .add(failing ? 1 : 0, tenant);
         family(
                         "lattice_backup_segment_timestamp_seconds",

@@ -69,6 +69,8 @@ final class BackupFollowCommand implements Callable<Integer> {
                     "With --start-over: give up the standby's data even if it is of another timeline, or newer than the backup.")
     private boolean yes;
 
+    @Mixin private SelectionOptions options = new SelectionOptions();
+
     @Mixin private BackupSource source = new BackupSource();
 
     @Mixin private ClusterConnection connection = new ClusterConnection();
@@ -80,7 +82,7 @@ final class BackupFollowCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
-        try (Archive archive = source.open(environment);
+        try (Archive archive = source.open(environment).with(options.selection());
                 EtcdClient cluster = new EtcdClient(connection.address(environment, null))) {
             String name = archive.onlyTenant(tenant);
             Importer importer = new Importer(cluster, into != null ? into : name);
@@ -102,7 +104,8 @@ final class BackupFollowCommand implements Callable<Integer> {
                 return ExitCode.OK;
             }
             // The standby repeats its own polls, and must notice a promotion during an outage.
-            try (Archive polled = source.open(environment, Duration.ZERO)) {
+            try (Archive polled =
+                    source.open(environment, Duration.ZERO).with(options.selection())) {
                 new Standby(polled, importer, timelineId != null, out).follow();
             }
             out.printf(

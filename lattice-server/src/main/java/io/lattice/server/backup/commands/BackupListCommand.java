@@ -1,10 +1,12 @@
 package io.lattice.server.backup.commands;
 
-import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.backup.restore.TenantArchive;
 import io.lattice.server.terminal.Table;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
@@ -58,20 +60,33 @@ final class BackupListCommand implements Callable<Integer> {
                         "TO",
                         "BASES",
                         "SEGMENTS",
-                        "SIZE");
-        List<ErasureMark> erasures = new ArrayList<>();
+                        "SIZE",
+                        "LIFE");
+        List<String> notes = new ArrayList<>();
         try (Archive archive = source.open(environment)) {
-            for (String name : archive.tenants(tenant)) {
-                archive.timelines(name, null).forEach(timeline -> add(table, timeline));
-                erasures.addAll(ErasureMark.list(archive.store(), name));
+            for (TenantArchive saved : Task.map(archive.tenants(tenant), archive::tenant)) {
+                saved.all()
+                        .forEach(timeline ->
+                                add(table, timeline, String.join(",", saved.lives(timeline))));
+                saved.folder().erasures().forEach(erasure -> notes.add(erasure.describe()));
             }
+            Owners owners = archive.owners();
+            if (!owners.owner().isEmpty()) {
+                notes.add("life " + owners.owner() + " owns the location");
+            }
+            owners.contenders()
+                    .forEach(life ->
+                            notes.add(
+                                    "life "
+                                            + life
+                                            + " has come back since it was succeeded, so a restore needs --life"));
         }
         table.print(spec.commandLine().getOut());
-        erasures.forEach(erasure -> spec.commandLine().getOut().println(erasure.describe()));
+        notes.forEach(spec.commandLine().getOut()::println);
         return ExitCode.OK;
     }
 
-    private static void add(Table table, Timeline timeline) {
+    private static void add(Table table, Timeline timeline, String lives) {
         TimelineId id = timeline.id();
         if (timeline.spans().isEmpty()) {
             table.add(
@@ -82,7 +97,8 @@ final class BackupListCommand implements Callable<Integer> {
                     "-",
                     0,
                     timeline.segments().size(),
-                    Table.bytes(timeline.bytes(timeline.objects())));
+                    Table.bytes(timeline.bytes(timeline.objects())),
+                    lives);
         }
         for (Timeline.Span span : timeline.spans()) {
             Set<ObjectName> objects =
@@ -95,7 +111,8 @@ final class BackupListCommand implements Callable<Integer> {
                     Moments.format(span.last().second()),
                     Timeline.only(ObjectName.Base.class, objects).size(),
                     Timeline.only(ObjectName.Segment.class, objects).size(),
-                    Table.bytes(timeline.bytes(objects)));
+                    Table.bytes(timeline.bytes(objects)),
+                    lives);
         }
     }
 }

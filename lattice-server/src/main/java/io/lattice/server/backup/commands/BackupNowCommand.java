@@ -53,6 +53,12 @@ final class BackupNowCommand implements Callable<Integer> {
                     "Continue with a new base, although the backup's folder is gone or the keyring was removed, replaced or set back.")
     private boolean acceptChange;
 
+    @Option(
+            names = "--take-over",
+            description =
+                    "Make this cluster the owner of the location. Restores then take its data, and the backup of the former owner stops. Nothing is deleted.")
+    private boolean takeOver;
+
     @Mixin private ClusterConnection connection = new ClusterConnection();
 
     BackupNowCommand(Map<String, String> environment) {
@@ -68,8 +74,15 @@ final class BackupNowCommand implements Callable<Integer> {
                         RequestBackupRequest.newBuilder()
                                 .setTenant(name)
                                 .setBase(base)
-                                .setAcceptChange(acceptChange);
-                waiting.put(name, cluster.request(request.build()));
+                                .setAcceptChange(acceptChange)
+                                .setTakeOver(takeOver);
+                BackupMark requested = cluster.request(request.build());
+                if (takeOver && requested.getTakeOverRequest() != requested.getRequests()) {
+                    throw new IOException(
+                            "--take-over: found a node of an older version for tenant %s; allowed upgraded nodes"
+                                    .formatted(name));
+                }
+                waiting.put(name, requested);
             }
             long began = System.nanoTime();
             while (!waiting.isEmpty()) {

@@ -1,13 +1,13 @@
 package io.lattice.server.backup.commands;
 
 import io.lattice.server.backup.format.ErasureMark;
-import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
 import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.backup.restore.Restore;
 import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
+import io.lattice.server.backup.restore.TenantArchive;
 import io.lattice.server.backup.restore.TenantRestore;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.ClusterConnection;
@@ -125,6 +125,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
     @Option(names = "--mark-compacted", description = "Compact the history at the raised revision.")
     private boolean markCompacted;
 
+    @Mixin private SelectionOptions options = new SelectionOptions();
+
     @Mixin private BackupSource source = new BackupSource();
 
     @Mixin private ClusterConnection connection = new ClusterConnection();
@@ -192,7 +194,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     private List<String> toDirectory(Path directory, RestoreTarget target, Progress progress)
             throws IOException {
         DataDirectory.requireUsable(directory);
-        try (Archive archive = source.open(environment)) {
+        try (Archive archive = source.open(environment).with(options.selection())) {
             DirectoryRestore.Choice choice =
                     new DirectoryRestore.Choice(
                             revision != null || timelineId != null
@@ -213,40 +215,18 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     "--output: found %s; allowed a new file in a directory that exists"
                             .formatted(file));
         }
-        try (Archive archive = source.open(environment)) {
+        try (Archive archive = source.open(environment).with(options.selection())) {
             String name = archive.onlyTenant(tenant);
-            Restore restore =
-                    plan(archive, name, archive.timelines(name, timelineId), target, progress);
-            warnOf(ErasureMark.list(archive.store(), name), progress);
+            TenantArchive saved = archive.tenant(name);
+            Restore restore = saved.plan(timelineId, target, progress);
+            ErasureMark erasure = saved.erasureOf(saved.named(restore.timeline().id()));
+            if (erasure != null) {
+                progress.warn(erasure.describe());
+            }
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
                 copy.save(file, progress);
             }
             return List.of(describe(restore, bump) + " to " + file);
-        }
-    }
-
-    static Restore plan(
-            Archive archive,
-            String name,
-            List<Timeline> timelines,
-            RestoreTarget target,
-            Progress progress)
-            throws IOException {
-        Restore restore = archive.planAmong(name, timelines, target);
-        if (timelines.size() > 1) {
-            progress.warn(
-                    "tenant %s has %d timelines, and %s is restored. lattice backup list shows them, and --timeline chooses another"
-                            .formatted(name, timelines.size(), restore.timeline().id()));
-        }
-        return restore;
-    }
-
-    /// The backup knows a tenant only by its name, which an erasure may have passed to another owner.
-    static void warnOf(List<ErasureMark> erasures, Progress progress) {
-        for (ErasureMark erasure : erasures) {
-            progress.warn(
-                    erasure.describe()
-                            + ". Check that the restored data belongs to the identities that the tenant has now");
         }
     }
 
@@ -270,9 +250,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
                         TenantRestore.ofSnapshot(
                                 file, source.workDirectory(environment), importer, progress);
             } else {
-                try (Archive archive = source.open(environment)) {
+                try (Archive archive = source.open(environment).with(options.selection())) {
                     String saved = archive.onlyTenant(tenant);
-                    warnOf(ErasureMark.list(archive.store(), saved), progress);
+
                     arriving =
                             TenantRestore.ofBackup(
                                     archive, saved, timelineId, target, importer, progress);

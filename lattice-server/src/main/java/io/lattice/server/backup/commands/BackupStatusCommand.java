@@ -1,6 +1,7 @@
 package io.lattice.server.backup.commands;
 
 import com.google.protobuf.util.JsonFormat;
+import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
@@ -76,6 +77,9 @@ final class BackupStatusCommand implements Callable<Integer> {
     private static void print(BackupStatusResponse status, PrintWriter out) {
         out.println(
                 "Backup to: " + (status.getTarget().isEmpty() ? "nowhere" : status.getTarget()));
+        if (!status.getClusterLife().isEmpty()) {
+            out.println("Life of this cluster: " + status.getClusterLife());
+        }
         Table table =
                 new Table(
                         "TENANT",
@@ -111,7 +115,7 @@ final class BackupStatusCommand implements Callable<Integer> {
             String problem =
                     switch (tenant.getState()) {
                         case OK, EMPTY, ARRIVING -> "";
-                        case FAILING -> failure(tenant.getMark());
+                        case FAILING -> HostedTenant.problem(tenant.getMark());
                         case NO_BASE ->
                                 "its newest revisions cannot be restored until a base is written";
                         case WAITING_FOR_UPGRADE ->

@@ -76,6 +76,15 @@ final class BackupVerifyCommand implements Callable<Integer> {
             found = Verification.of(archive.store(), objects, timeline, progress);
         }
         found.problems().forEach(problem -> err.println("lattice: " + problem));
+        if (!found.locked().isEmpty()) {
+            found.locked().forEach(problem -> err.println("lattice: " + problem));
+            spec.commandLine()
+                    .getOut()
+                    .printf(
+                            "%s: %d objects, not verified, because a key is missing%n",
+                            timeline.id(), timeline.objects().size());
+            return found.problems().size() + found.locked().size();
+        }
         spec.commandLine()
                 .getOut()
                 .printf(

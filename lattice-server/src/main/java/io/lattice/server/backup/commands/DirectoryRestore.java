@@ -3,13 +3,13 @@ package io.lattice.server.backup.commands;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.backup.format.ErasureMark;
-import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
 import io.lattice.server.backup.restore.Restore;
 import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
+import io.lattice.server.backup.restore.TenantArchive;
 import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.server.terminal.Progress;
 import java.io.IOException;
@@ -58,15 +58,22 @@ final class DirectoryRestore {
     /// Restores into a directory, and returns the lines that say what was done.
     List<String> into(Path directory, long bump) throws IOException {
         List<String> saved = archive.tenants(null);
-        SequencedMap<String, Restore> restores = planAll(wanted(saved));
+        SequencedMap<String, Found> restores = planAll(wanted(saved));
         if (restores.isEmpty()) {
             throw new IOException(
                     "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
         }
+        Found planned = restores.remove(CATALOG);
+        boolean hasCatalog =
+                planned != null
+                        || (saved.contains(CATALOG) && !archive.tenant(CATALOG).isForeign());
         RestoredCatalog catalog =
-                saved.contains(CATALOG) ? catalog(restores.remove(CATALOG)) : null;
-        for (Restore restore : restores.values()) {
-            place(restore, catalog == null ? null : catalog.tenant(restore.timeline().tenant()));
+                hasCatalog ? catalog(planned == null ? null : planned.restore) : null;
+        for (Found found : restores.values()) {
+            placeWithOwner(found, catalog, planned != null);
+        }
+        if (byGroup.isEmpty()) {
+            throw new IOException("found nothing to restore: " + String.join("; ", report));
         }
         if (!choice.groups.isEmpty()) {
             if (Collections.disjoint(choice.groups, byGroup.keySet())) {
@@ -101,13 +108,13 @@ final class DirectoryRestore {
     }
 
     /// Plans the tenants that existed at the target. An error names all that lack the point.
-    private SequencedMap<String, Restore> planAll(List<String> names) throws IOException {
-        SequencedMap<String, Restore> restores = new LinkedHashMap<>();
+    private SequencedMap<String, Found> planAll(List<String> names) throws IOException {
+        SequencedMap<String, Found> restores = new LinkedHashMap<>();
         SequencedMap<String, IOException> failures = new LinkedHashMap<>();
         for (Planned planned : Task.map(names, this::plan)) {
             switch (planned) {
-                case Erased(var erasure) -> report.add(erasure.describe() + ", and is left out");
-                case Found(var restore) -> restores.put(restore.timeline().tenant(), restore);
+                case LeftOut(var reason) -> report.add(reason + ", and is left out");
+                case Found found -> restores.put(found.restore.timeline().tenant(), found);
                 case Failed(var name, var cause) -> failures.put(name, cause);
             }
         }
@@ -125,28 +132,28 @@ final class DirectoryRestore {
 
     private sealed interface Planned {}
 
-    private record Erased(ErasureMark erasure) implements Planned {}
+    private record LeftOut(String reason) implements Planned {}
 
-    private record Found(Restore restore) implements Planned {}
+    private record Found(Restore restore, TenantArchive saved) implements Planned {}
 
     private record Failed(String tenant, IOException cause) implements Planned {}
 
     /// Plans one tenant. It runs for many at a time.
     private Planned plan(String name) throws IOException {
-        List<Timeline> timelines = archive.timelines(name, choice.timelineId);
-        List<ErasureMark> erasures = ErasureMark.list(archive.store(), name);
-        ErasureMark erasure =
-                choice.tenant != null
-                        ? null
-                        : archive.erasureBefore(name, timelines, erasures, target);
-        if (erasure != null) {
-            return new Erased(erasure);
+        TenantArchive saved = archive.tenant(name);
+        if (choice.tenant == null) {
+            if (saved.isForeign()) {
+                return new LeftOut("tenant " + name + " has only timelines of another cluster");
+            }
+            ErasureMark erasure = saved.erasureBefore(target);
+            if (erasure != null) {
+                return new LeftOut(erasure.describe());
+            }
         }
         try {
-            Restore restore = BackupRestoreCommand.plan(archive, name, timelines, target, progress);
+            Restore restore = saved.plan(choice.timelineId, target, progress);
             restore.readHeaders();
-            BackupRestoreCommand.warnOf(erasures, progress);
-            return new Found(restore);
+            return new Found(restore, saved);
         } catch (IOException e) {
             return new Failed(name, e);
         }
@@ -199,6 +206,51 @@ final class DirectoryRestore {
         try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
             return new RestoredCatalog(copy.view());
         }
+    }
+
+    /// Places a tenant, unless its data would go to another owner of its name.
+    ///
+    /// @param sameMoment whether the catalog is restored to the same point as the tenant
+    private void placeWithOwner(Found found, @Nullable RestoredCatalog catalog, boolean sameMoment)
+            throws IOException {
+        Restore restore = found.restore;
+        String name = restore.timeline().tenant();
+        TenantDocument saved = catalog == null ? null : catalog.savedTenants().get(name);
+        TenantDocument document = catalog == null ? null : catalog.tenant(name);
+        boolean fromFiles =
+                choice.skipped.contains(CATALOG) || (catalog == null && choice.singleGroup);
+        String doubt;
+        if (saved != null && !saved.getId().equals(restore.tenantId())) {
+            doubt =
+                    "the catalog has another tenant "
+                            + name
+                            + " than the one that wrote this backup";
+        } else if (saved != null && (sameMoment || !saved.getId().isEmpty())) {
+            doubt = null;
+        } else if (saved == null && catalog != null && !catalog.savedTenants().isEmpty()) {
+            doubt = fromFiles ? "the catalog has no tenant " + name : null;
+            if (!fromFiles) {
+                report.add(
+                        "the catalog has no tenant %1$s, so its data is served only after `lattice tenant create %1$s --keep-data`"
+                                .formatted(name));
+            }
+        } else {
+            doubt = found.saved.formerOwnership(restore);
+        }
+        if (doubt != null && !archive.selection().formerOwner()) {
+            String advice = ". Add --former-owner to give that data to whoever has the name now";
+            if (choice.tenant != null) {
+                throw new IOException(doubt + advice);
+            }
+            report.add(doubt + ", so its data is left out" + advice);
+            return;
+        }
+        if (document != null) {
+            restore.giveTo(document.getId());
+        } else if (fromFiles) {
+            restore.giveTo("");
+        }
+        place(restore, document);
     }
 
     /// Adds a tenant to the group that its document names. Its own objects name another group if it

@@ -42,7 +42,7 @@ public final class Bases {
             ObjectStore store,
             TimelineId timeline,
             ObjectName.Base name,
-            String group,
+            Provenance provenance,
             Link segment,
             KeyspaceSnapshot snapshot)
             throws IOException {
@@ -50,13 +50,17 @@ public final class Bases {
                 BaseHeader.newBuilder()
                         .setFormat(Gzip.FORMAT)
                         .setPath(timeline.path(name))
-                        .setGroup(group)
+                        .setGroup(provenance.group())
+                        .setClusterLife(provenance.life())
+                        .setTenantId(provenance.tenantId())
                         .setSegment(segment.name())
                         .setSegmentHash(segment.hash())
                         .build();
         try (Upload upload = store.create(header.getPath())) {
-            upload.write(member(header.toByteArray()));
-            return Gzip.upload(upload, out -> snapshot.writeFile(out, upload::expect));
+            byte[] member = member(header.toByteArray());
+            upload.write(member);
+            return member.length
+                    + Gzip.upload(upload, out -> snapshot.writeFile(out, upload::expect));
         }
     }
 

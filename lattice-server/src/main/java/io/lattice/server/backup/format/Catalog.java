@@ -1,10 +1,12 @@
 package io.lattice.server.backup.format;
 
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Task;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 
 /// Finds the tenants and timelines of a backup.
 public final class Catalog {
@@ -13,14 +15,30 @@ public final class Catalog {
 
     /// Returns the names of the folders that have a timeline's folder, sorted.
     public static List<String> tenants(ObjectStore store) throws IOException {
-        List<String> tenants = new ArrayList<>();
-        for (String folder : folders(store, "")) {
-            // The root of a volume has this folder, which only root may read.
-            if (!folder.equals("lost+found") && !timelineIds(store, folder).isEmpty()) {
-                tenants.add(folder);
+        return Task.map(tenantFolders(store), folder -> timelineIds(store, folder)).stream()
+                .filter(ids -> !ids.isEmpty())
+                .map(ids -> ids.getFirst().tenant())
+                .toList();
+    }
+
+    /// Returns whether no tenant has an object.
+    public static boolean isEmpty(ObjectStore store) throws IOException {
+        for (String folder : tenantFolders(store)) {
+            for (TimelineId id : timelineIds(store, folder)) {
+                if (Timeline.last(store, id, OptionalLong.empty()) != null) {
+                    return false;
+                }
             }
         }
-        return tenants;
+        return true;
+    }
+
+    private static List<String> tenantFolders(ObjectStore store) throws IOException {
+        List<String> folders = folders(store, "");
+        folders.remove(Owners.FOLDER);
+        // The root of a volume has this folder, which only root may read.
+        folders.remove("lost+found");
+        return folders;
     }
 
     /// Returns the ids of a tenant's timelines, without listing their objects.
@@ -34,8 +52,14 @@ public final class Catalog {
 
     /// Returns a tenant's timelines that have objects. The one that began last comes last.
     public static List<Timeline> timelines(ObjectStore store, String tenant) throws IOException {
+        return timelines(store, timelineIds(store, tenant));
+    }
+
+    /// Does the same for timelines whose ids are known.
+    public static List<Timeline> timelines(ObjectStore store, List<TimelineId> ids)
+            throws IOException {
         List<Timeline> timelines = new ArrayList<>();
-        for (TimelineId id : timelineIds(store, tenant)) {
+        for (TimelineId id : ids) {
             Timeline timeline = Timeline.list(store, id);
             if (!timeline.objects().isEmpty()) {
                 timelines.add(timeline);

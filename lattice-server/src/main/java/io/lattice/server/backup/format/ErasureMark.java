@@ -5,8 +5,6 @@ import io.lattice.server.backup.objects.Upload;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.time.DateTimeException;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,21 +25,10 @@ public record ErasureMark(TimelineId timeline, long second) {
 
     /// Returns the erasures of the tenants that had a name, oldest first.
     public static List<ErasureMark> list(ObjectStore store, String tenant) throws IOException {
-        List<ErasureMark> erasures = new ArrayList<>();
-        store.list(
-                tenant,
-                "",
-                entry -> {
-                    ErasureMark erasure = entry.folder() ? null : parse(tenant, entry.name());
-                    if (erasure != null) {
-                        erasures.add(erasure);
-                    }
-                });
-        erasures.sort(Comparator.comparingLong(ErasureMark::second));
-        return erasures;
+        return TenantFolder.list(store, tenant).erasures();
     }
 
-    private static @Nullable ErasureMark parse(String tenant, String name) {
+    static @Nullable ErasureMark parse(String tenant, String name) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
             return null;

@@ -52,7 +52,7 @@ public final class Segments {
             ObjectStore store,
             TimelineId timeline,
             ObjectName.Segment name,
-            String group,
+            Provenance provenance,
             Link predecessor,
             List<ClockSetback> setbacks,
             Source source)
@@ -61,7 +61,9 @@ public final class Segments {
                 SegmentHeader.newBuilder()
                         .setFormat(Gzip.FORMAT)
                         .setPath(timeline.path(name))
-                        .setGroup(group)
+                        .setGroup(provenance.group())
+                        .setClusterLife(provenance.life())
+                        .setTenantId(provenance.tenantId())
                         .setPredecessor(predecessor.name())
                         .setPredecessorHash(predecessor.hash())
                         .addAllSetbacks(setbacks)

@@ -10,13 +10,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The listed objects of one timeline, and what their names say can be restored. Immutable. Each
 /// object takes about 100 bytes of memory.
 public final class Timeline {
+
+    private static final String BASES = "base-";
+    private static final String SEGMENTS = "log-";
 
     private final TimelineId id;
 
@@ -30,27 +35,71 @@ public final class Timeline {
 
     /// Lists all objects of a timeline.
     public static Timeline list(ObjectStore store, TimelineId id) throws IOException {
-        return list(store, id, "");
+        return list(store, id, "", "", _ -> true, Long.MAX_VALUE);
     }
 
     /// Lists only the segments from a sequence on.
     public static Timeline listFrom(ObjectStore store, TimelineId id, long sequence)
             throws IOException {
-        return list(store, id, Spelling.segmentsFrom(sequence));
+        return list(store, id, "", Spelling.segmentsFrom(sequence), _ -> true, Long.MAX_VALUE);
     }
 
-    private static Timeline list(ObjectStore store, TimelineId id, String after)
+    /// Lists only the segments before a sequence.
+    public static Timeline listBefore(ObjectStore store, TimelineId id, long sequence)
+            throws IOException {
+        return list(store, id, SEGMENTS, "", _ -> true, sequence);
+    }
+
+    /// Lists only the bases.
+    public static Timeline listBases(ObjectStore store, TimelineId id) throws IOException {
+        return list(store, id, BASES, "", _ -> true, Long.MAX_VALUE);
+    }
+
+    /// Lists the bases, and the segments from a sequence on. It leaves out empty and archived objects.
+    public static Timeline listUsable(ObjectStore store, TimelineId id, long sequence)
+            throws IOException {
+        Predicate<ObjectStore.Entry> usable = entry -> entry.readable() && entry.bytes() > 0;
+        Timeline listed = list(store, id, BASES, "", usable, Long.MAX_VALUE);
+        listed.objects.putAll(
+                list(store, id, "", Spelling.segmentsFrom(sequence), usable, Long.MAX_VALUE)
+                        .objects);
+        return listed;
+    }
+
+    /// Returns a timeline's last object without listing all of them, or null if there is none.
+    ///
+    /// @param after a sequence up to which objects do not count
+    public static @Nullable ObjectName last(ObjectStore store, TimelineId id, OptionalLong after)
+            throws IOException {
+        List<ObjectName> found =
+                new ArrayList<>(after.isPresent() ? List.of() : listBases(store, id).objects());
+        long known = after.orElse(found.isEmpty() ? 0 : found.getLast().sequence());
+        found.addAll(listFrom(store, id, known + 1).objects());
+        return found.isEmpty() ? null : found.getLast();
+    }
+
+    /// Lists objects, up to the page that reaches the sequence `end`.
+    private static Timeline list(
+            ObjectStore store,
+            TimelineId id,
+            String prefix,
+            String after,
+            Predicate<ObjectStore.Entry> wanted,
+            long end)
             throws IOException {
         NavigableMap<ObjectName, Long> objects = new TreeMap<>(ObjectName.ORDER);
-        store.list(
-                id.toString(),
-                after,
-                entry -> {
-                    ObjectName name = entry.folder() ? null : ObjectName.parse(entry.name());
-                    if (name != null) {
-                        objects.put(name, entry.bytes());
-                    }
-                });
+        String token = "";
+        do {
+            ObjectStore.Page page = store.page(id.toString(), prefix, after, token);
+            for (ObjectStore.Entry entry : page.entries()) {
+                ObjectName name = entry.folder() ? null : ObjectName.parse(entry.name());
+                if (name != null && wanted.test(entry)) {
+                    objects.put(name, entry.bytes());
+                }
+            }
+            token = page.next();
+        } while (!token.isEmpty() && objects.tailMap(lowest(end)).isEmpty());
+        objects.tailMap(lowest(end)).clear();
         return new Timeline(id, objects);
     }
 
@@ -158,6 +207,11 @@ public final class Timeline {
     ///
     /// @param oldestSecond the earliest time that must stay restorable
     public List<ObjectName> expired(long oldestSecond) {
+        return List.copyOf(objects.headMap(lowest(firstKept(oldestSecond))).keySet());
+    }
+
+    /// Returns the sequence before which objects have [#expired]. Only the bases need to be listed.
+    public long firstKept(long oldestSecond) {
         List<ObjectName.Base> bases = bases();
         long kept = 0;
         for (ObjectName.Base base : bases.subList(0, Math.max(0, bases.size() - 1))) {
@@ -165,6 +219,6 @@ public final class Timeline {
                 kept = base.sequence();
             }
         }
-        return List.copyOf(objects.headMap(lowest(kept)).keySet());
+        return kept;
     }
 }

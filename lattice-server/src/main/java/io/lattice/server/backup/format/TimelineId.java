@@ -1,9 +1,11 @@
 package io.lattice.server.backup.format;
 
+import io.lattice.proto.store.Residence;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Identifies one line of a tenant's revisions in a backup. A tenant begins another timeline
 /// whenever its revisions may be used again, for example after a restore.
@@ -11,6 +13,7 @@ public record TimelineId(String tenant, String id) {
 
     private static final Pattern FORM = Pattern.compile("[0-9a-f]{16}");
 
+    private static final String SOURCE = "backup ";
     private static final int ORDINAL_DIGITS = 4;
     private static final int ORDINAL_MAX = 0xffff;
 
@@ -21,6 +24,21 @@ public record TimelineId(String tenant, String id) {
                 + HexFormat.of()
                         .toHexDigits(new SecureRandom().nextLong())
                         .substring(ORDINAL_DIGITS);
+    }
+
+    /// Returns the timeline that a tenant imports or has imported, or null if there is none.
+    public static @Nullable TimelineId importedBy(Residence residence) {
+        String source = residence.getSource();
+        int slash = source.indexOf('/');
+        return source.startsWith(SOURCE) && slash > 0
+                ? new TimelineId(
+                        source.substring(SOURCE.length(), slash), source.substring(slash + 1))
+                : null;
+    }
+
+    /// Returns the text by which a residence names this timeline as the source of its import.
+    public String asSource() {
+        return SOURCE + this;
     }
 
     /// Returns the number that orders a tenant's timelines. Times cannot, because clocks jump.

@@ -57,6 +57,11 @@ public final class EncryptedStore implements ObjectStore {
         return header == null ? "" : header.keyId();
     }
 
+    /// Returns the least size that content of a given size has once it is encrypted.
+    public static long storedBytesMin(long bytes) {
+        return ObjectHeader.BYTES + ObjectCipher.encryptedBytesMin(bytes);
+    }
+
     @Override
     public Upload create(String path) throws IOException {
         if (keyring == null) {
@@ -90,16 +95,18 @@ public final class EncryptedStore implements ObjectStore {
 
     private Key key(String path, String id) throws BadObjectException {
         if (keyring == null) {
-            throw new BadObjectException(
+            throw new MissingKeyException(
                     path,
+                    id,
                     "is encrypted with key %s; give the keyring that has it with --keyring"
                             .formatted(id));
         }
         Keyring keys = keyring.current();
         Key key = keys.key(id);
         if (key == null) {
-            throw new BadObjectException(
+            throw new MissingKeyException(
                     path,
+                    id,
                     "is encrypted with key %s, but the keyring has only %s"
                             .formatted(id, String.join(", ", keys.ids())));
         }

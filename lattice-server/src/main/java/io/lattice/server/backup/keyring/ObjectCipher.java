@@ -24,6 +24,11 @@ final class ObjectCipher {
     /// this size for each object, and most objects are far smaller than its usual 1 MiB.
     private static final int PIECE_BYTES = 64 << 10;
 
+    /// The sizes of Tink's header, and of the tag that ends each piece.
+    private static final int HEADER_BYTES = 40;
+
+    private static final int TAG_BYTES = 16;
+
     private final Key key;
     private final String path;
     private final byte[] header;
@@ -170,5 +175,11 @@ final class ObjectCipher {
         public void close() throws IOException {
             content.close();
         }
+    }
+
+    static long encryptedBytesMin(long bytes) {
+        return HEADER_BYTES
+                + bytes
+                + TAG_BYTES * Math.ceilDiv(HEADER_BYTES + bytes, PIECE_BYTES - TAG_BYTES);
     }
 }

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Thrown when an object is missing, damaged or cannot be decrypted. Unlike with other failures of
 /// a store, trying again does not help, and other objects may be readable.
-public final class BadObjectException extends IOException {
+public class BadObjectException extends IOException {
 
     private static final long serialVersionUID = 1L;
 

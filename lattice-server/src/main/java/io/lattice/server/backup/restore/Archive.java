@@ -2,9 +2,10 @@ package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.Catalog;
-import io.lattice.server.backup.format.ErasureMark;
-import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Owners;
+import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.terminal.Progress;
@@ -15,14 +16,106 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The backups at one location, opened for reading. Its errors name what was asked for and what is
-/// there.
-///
-/// @param workDirectory the directory below which temporary files go
-public record Archive(Location location, ObjectStore store, Path workDirectory)
-        implements Closeable {
+/// there. Thread-safe.
+public final class Archive implements Closeable {
+
+    private final Location location;
+    private final ObjectStore store;
+    private final Path workDirectory;
+    private final Selection selection;
+
+    /// The owners at the first use. Guarded by this.
+    private @Nullable Owners owners;
+
+    /// Creates the archive of an open store.
+    ///
+    /// @param workDirectory the directory below which temporary files go
+    public Archive(Location location, ObjectStore store, Path workDirectory) {
+        this(location, store, workDirectory, Selection.NONE);
+    }
+
+    private Archive(Location location, ObjectStore store, Path workDirectory, Selection selection) {
+        this.location = location;
+        this.store = store;
+        this.workDirectory = workDirectory;
+        this.selection = selection;
+    }
+
+    /// Returns an archive over the same store that follows an operator's decisions.
+    public Archive with(Selection decided) {
+        return new Archive(location, store, workDirectory, decided);
+    }
+
+    public Location location() {
+        return location;
+    }
+
+    public ObjectStore store() {
+        return store;
+    }
+
+    public Path workDirectory() {
+        return workDirectory;
+    }
+
+    public Selection selection() {
+        return selection;
+    }
+
+    /// Returns the location's owners, which are listed once.
+    public synchronized Owners owners() throws IOException {
+        if (owners == null) {
+            owners = Owners.list(store);
+        }
+        String life = selection.life();
+        if (life != null
+                && !life.equals(Selection.UNKNOWN)
+                && !owners.lives().contains(life)
+                && !owners.contenders().contains(life)) {
+            throw new IOException(
+                    "--life: found %s; allowed %s, or one that has owned the location: %s"
+                            .formatted(life, Selection.UNKNOWN, owners.lives()));
+        }
+        return owners;
+    }
+
+    /// Checks that no former owner has turned out to be alive, unless a life is selected.
+    void requireOneOwner() throws IOException {
+        List<String> contenders = owners().contenders();
+        if (selection.life() == null && !contenders.isEmpty()) {
+            throw new IOException(
+                    "life %1$s has succeeded life %2$s, which has come back since, so their timelines compete. Choose a cluster with --life %1$s or --life %2$s, or run `lattice backup now --take-over` on the one to keep"
+                            .formatted(owners().owner(), contenders.getLast()));
+        }
+    }
+
+    /// Lists all that the backup has under a tenant's name.
+    public TenantArchive tenant(String name) throws IOException {
+        return new TenantArchive(this, name);
+    }
+
+    /// Returns a timeline that has replaced the given one by now, or null if there is none.
+    @Nullable TimelineId successorOf(TimelineId timeline) throws IOException {
+        Owners now = Owners.list(store);
+        Set<String> displaced =
+                now.besides(Objects.requireNonNullElse(selection.life(), now.owner()));
+        TenantFolder folder = TenantFolder.list(store, timeline.tenant());
+        for (TimelineId other : folder.timelines().reversed()) {
+            if ((other.ordinal() > timeline.ordinal() || folder.isOnlyOf(displaced, timeline))
+                    && !folder.isOnlyOf(displaced, other)
+                    && !selection.skipped().contains(other.id())
+                    && Timeline.last(store, other, OptionalLong.empty()) != null) {
+                return other;
+            }
+        }
+        return null;
+    }
 
     /// Returns the names of the tenants, of which there is at least one.
     ///
@@ -60,20 +153,8 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
     ///
     /// @param id the one timeline that is wanted, or null for all
     public List<Timeline> timelines(String tenant, @Nullable String id) throws IOException {
-        List<Timeline> all = Catalog.timelines(store, tenant);
-        List<Timeline> wanted =
-                all.stream()
-                        .filter(timeline -> id == null || timeline.id().id().equals(id))
-                        .toList();
-        if (wanted.isEmpty() && id != null) {
-            throw new IOException(
-                    "--timeline: found %s; allowed one that the backup of tenant %s has: %s"
-                            .formatted(
-                                    id,
-                                    tenant,
-                                    all.stream().map(timeline -> timeline.id().id()).toList()));
-        }
-        return wanted;
+        TenantArchive saved = tenant(tenant);
+        return id == null ? saved.all() : List.of(saved.named(id));
     }
 
     /// Chooses what to restore, without reading more than the names of most objects.
@@ -81,34 +162,11 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
     /// @param timelineId the timeline, or null for the newest that had begun by the target
     public Restore plan(String tenant, @Nullable String timelineId, RestoreTarget target)
             throws IOException {
-        return planAmong(tenant, timelines(tenant, timelineId), target);
+        return tenant(tenant).plan(timelineId, target, Progress.NONE);
     }
 
-    /// Returns the erasure that had ended a tenant by a target, or null if the tenant existed then.
-    ///
-    /// @param timelines what [#timelines] has returned
-    /// @param erasures all marks of that name
-    public @Nullable ErasureMark erasureBefore(
-            String tenant,
-            List<Timeline> timelines,
-            List<ErasureMark> erasures,
-            RestoreTarget target)
-            throws IOException {
-        for (ErasureMark erasure : erasures) {
-            // Without timelines, a prune has not finished.
-            if ((timelines.isEmpty() || erasure.ends(choose(tenant, timelines, target)))
-                    && !(target instanceof RestoreTarget.Time(var second)
-                            && second <= erasure.second())) {
-                return erasure;
-            }
-        }
-        return null;
-    }
-
-    /// Chooses what to restore from a listing that [#timelines] has returned.
-    public Restore planAmong(String tenant, List<Timeline> timelines, RestoreTarget target)
-            throws IOException {
-        Timeline timeline = choose(tenant, timelines, target);
+    /// Chooses what to restore from one timeline.
+    public Restore plan(Timeline timeline, RestoreTarget target) throws IOException {
         return plan(timeline, new Points(store, timeline).of(target));
     }
 
@@ -116,32 +174,6 @@ public record Archive(Location location, ObjectStore store, Path workDirectory)
         Restore restore = new Restore(store, timeline, point);
         restore.requirePlan();
         return restore;
-    }
-
-    private Timeline choose(String tenant, List<Timeline> timelines, RestoreTarget target)
-            throws IOException {
-        if (timelines.isEmpty()) {
-            throw new IOException("tenant %s: found no objects at %s".formatted(tenant, location));
-        }
-        int chosen = timelines.size() - 1;
-        while (chosen > 0 && precedes(target, timelines.get(chosen), timelines.get(chosen - 1))) {
-            chosen--;
-        }
-        return timelines.get(chosen);
-    }
-
-    /// Returns whether a target lies before a timeline began. If the beginning was pruned, that is
-    /// known only for a time at which the earlier timeline was still written.
-    private static boolean precedes(RestoreTarget target, Timeline timeline, Timeline earlier) {
-        ObjectName first = timeline.objects().first();
-        boolean pruned = first.sequence() > 1;
-        return switch (target) {
-            case RestoreTarget.Latest _ -> false;
-            case RestoreTarget.Revision(var revision) -> !pruned && revision < first.revision();
-            case RestoreTarget.Time(var second) ->
-                    second < first.second()
-                            && (!pruned || second <= earlier.objects().last().second());
-        };
     }
 
     /// Restores into a temporary store.

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.restore;
 
+import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.DescribeImportRequest;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
@@ -7,6 +8,7 @@ import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.store.Residence;
+import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.terminal.Progress;
@@ -67,6 +69,12 @@ public final class Importer {
         DescribeImportRequest request =
                 DescribeImportRequest.newBuilder().setTenant(tenant).setCaughtUp(caughtUp).build();
         state = cluster.admin(admin -> admin.describeImport(request));
+    }
+
+    /// Returns the life of the tenant's cluster, or an empty string if it tells none.
+    String clusterLife() throws IOException, InterruptedException {
+        return cluster.admin(admin -> admin.backupStatus(BackupStatusRequest.getDefaultInstance()))
+                .getClusterLife();
     }
 
     /// Returns the tenant's state after the last step.
@@ -217,7 +225,7 @@ public final class Importer {
         ImportStep.Open.Builder open =
                 ImportStep.Open.newBuilder()
                         .setBump(bump)
-                        .setDropUnusedLeases(TenantRestore.timelineOf(residence()) != null);
+                        .setDropUnusedLeases(TimelineId.importedBy(residence()) != null);
         do {
             open.setDropUnfinishedRevision(System.nanoTime() - deadline > 0);
             try {

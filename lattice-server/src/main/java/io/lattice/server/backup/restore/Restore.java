@@ -43,6 +43,7 @@ public final class Restore {
     private final Timeline timeline;
     private final Point point;
     private @Nullable Provenance provenance;
+    private @Nullable String recipientId;
     private @Nullable BackupMark mark;
 
     Restore(ObjectStore store, Timeline timeline, Point point) {
@@ -85,6 +86,11 @@ public final class Restore {
     /// Returns the id of the tenant that owned the data. It is empty for a name's original owner.
     public String tenantId() throws IOException {
         return provenance().tenantId();
+    }
+
+    /// Makes the restored data belong to the tenant with an id, whoever has written it.
+    public void giveTo(String id) {
+        recipientId = id;
     }
 
     private Provenance provenance() throws IOException {
@@ -228,8 +234,9 @@ public final class Restore {
         state =
                 KeyspaceRestore.raised(
                         state.compactedAt(Math.min(state.compactRevision(), readable)), bump);
+        String ownerId = recipientId != null ? recipientId : tenantId();
         state =
-                state.withResidence(Residence.newBuilder().setTenantId(tenantId()).build())
+                state.withResidence(Residence.newBuilder().setTenantId(ownerId).build())
                         .withBackup(mark());
         // Compacted history would count against the tenant's quota when the node starts.
         writer.compact(state.compactRevision(), loaded.droppedUpTo());
@@ -237,11 +244,12 @@ public final class Restore {
         return new Result(
                 state,
                 String.join(
-                        " ",
-                        timeline.id().path(plan.base),
-                        end.name(),
-                        point.toString(),
-                        Long.toString(bump)));
+                                " ",
+                                timeline.id().path(plan.base),
+                                end.name(),
+                                point.toString(),
+                                Long.toString(bump))
+                        + ownerId);
     }
 
     /// Returns the mark by which the restored cluster can show that it descends from this backup. Nodes

@@ -1,9 +1,8 @@
 package io.lattice.server.backup.restore;
 
-import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
-import io.lattice.server.backup.format.Segments;
+import io.lattice.server.backup.format.Provenance;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.client.EtcdException;
@@ -32,7 +31,7 @@ public final class StandbyRestart {
             String tenant, @Nullable String timelineId, boolean confirmed, Progress progress)
             throws IOException, InterruptedException {
         importer.refresh();
-        TimelineId followed = TenantRestore.timelineOf(importer.residence());
+        TimelineId followed = TimelineId.importedBy(importer.residence());
         if (followed == null || !importer.isArriving()) {
             return;
         }
@@ -105,12 +104,7 @@ public final class StandbyRestart {
     /// Returns the id of the tenant whose data an object holds.
     static String tenantId(Archive archive, TimelineId timeline, ObjectName name)
             throws IOException {
-        return switch (name) {
-            case ObjectName.Segment segment ->
-                    Segments.header(archive.store(), timeline, segment).getTenantId();
-            case ObjectName.Base base ->
-                    Bases.header(archive.store(), timeline, base).getTenantId();
-        };
+        return Provenance.of(archive.store(), timeline, name).tenantId();
     }
 
     /// Describes why a standby does not take a timeline's data.

@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 /// opens it. Running a copy again continues it.
 public final class TenantRestore {
 
-    private static final String BACKUP = "backup ";
     private static final int SNAPSHOT_KEYSPACE = 1;
 
     private TenantRestore() {}
@@ -70,7 +69,7 @@ public final class TenantRestore {
             Progress progress)
             throws IOException, InterruptedException {
         importer.refresh();
-        TimelineId begun = timelineOf(importer.residence());
+        TimelineId begun = TimelineId.importedBy(importer.residence());
         boolean resumes =
                 begun != null
                         && begun.tenant().equals(tenant)
@@ -89,10 +88,14 @@ public final class TenantRestore {
             }
             restore = archive.plan(Timeline.list(archive.store(), begun), point);
         } else {
-            restore = archive.plan(tenant, timelineId, target);
+            TenantArchive saved = archive.tenant(tenant);
+            restore = saved.plan(timelineId, target, progress);
+            importer.requireSource(restore.timeline().asSource());
+            if (importer.tenant().equals(tenant) && !archive.selection().formerOwner()) {
+                requireSameOwner(archive, saved, restore, importer);
+            }
         }
-        String source = BACKUP + restore.timeline();
-        importer.requireSource(source);
+        String source = restore.timeline().asSource();
         try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
             importer.copy(source, restore.point().toString(), false, copy, progress);
         }
@@ -104,17 +107,37 @@ public final class TenantRestore {
             throws IOException, InterruptedException {
         try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
             importer.copy(
-                    BACKUP + restore.timeline(), restore.point().toString(), true, copy, progress);
+                    restore.timeline().asSource(),
+                    restore.point().toString(),
+                    true,
+                    copy,
+                    progress);
         }
     }
 
-    /// Returns the timeline that a tenant imports or has imported, or null if there is none.
+    /// Checks that a tenant does not get the data of an earlier tenant of its name. The ids decide only in
+    /// the cluster that owns the location, because another cluster creates its tenants with other ids.
+    private static void requireSameOwner(
+            Archive archive, TenantArchive saved, Restore restore, Importer importer)
+            throws IOException, InterruptedException {
+        String id = importer.residence().getTenantId();
+        boolean sameId = id.equals(restore.tenantId());
+        if (sameId && !id.isEmpty()) {
+            return;
+        }
+        String doubt = saved.formerOwnership(restore);
+        String owner = archive.owners().owner();
+        if (doubt == null && !sameId && !owner.isEmpty() && owner.equals(importer.clusterLife())) {
+            doubt = "the cluster has created that tenant anew";
+        }
+        if (doubt != null) {
+            throw new IOException(
+                    "--into: found the data of a former tenant %s (%s); allowed another name, or --former-owner to give that data to whoever has the name now"
+                            .formatted(importer.tenant(), doubt));
+        }
+    }
+
     static @Nullable TimelineId timelineOf(Residence residence) {
-        String source = residence.getSource();
-        int slash = source.indexOf('/');
-        return source.startsWith(BACKUP) && slash > 0
-                ? new TimelineId(
-                        source.substring(BACKUP.length(), slash), source.substring(slash + 1))
-                : null;
+        return TimelineId.importedBy(residence);
     }
 }

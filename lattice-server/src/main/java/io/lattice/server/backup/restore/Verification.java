@@ -7,6 +7,7 @@ import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.keyring.MissingKeyException;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.terminal.Progress;
@@ -18,12 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 
 /// The result of reading every object of a timeline.
 ///
 /// @param problems the damaged objects and the missing links
 /// @param spans what can be restored in spite of them
-public record Verification(List<String> problems, List<Timeline.Span> spans) {
+/// @param locked one failure for each key that the keyring lacks; its objects are not checked
+public record Verification(List<String> problems, List<Timeline.Span> spans, List<String> locked) {
 
     /// Reads and checks all objects of a timeline.
     public static Verification of(ObjectStore store, Timeline timeline, Progress progress)
@@ -50,18 +53,23 @@ public record Verification(List<String> problems, List<Timeline.Span> spans) {
         TimelineId id = timeline.id();
         List<String> problems = new ArrayList<>();
         List<ObjectName> damaged = new ArrayList<>();
+        Map<String, String> locked = new TreeMap<>();
         Map<ObjectName, Link> links = new HashMap<>();
         progress.begin("verifying " + id.tenant(), timeline.bytes(timeline.objects()));
         for (ObjectName name : timeline.objects()) {
             try {
                 links.put(name, read(store, objects, timeline, name, links, progress));
+            } catch (MissingKeyException e) {
+                locked.putIfAbsent(e.keyId(), String.valueOf(e.getMessage()));
+                damaged.add(name);
             } catch (BadObjectException e) {
                 problems.add(String.valueOf(e.getMessage()));
                 damaged.add(name);
             }
         }
         problems.addAll(missing(store, timeline, damaged));
-        return new Verification(problems, timeline.without(damaged).spans());
+        return new Verification(
+                problems, timeline.without(damaged).spans(), List.copyOf(locked.values()));
     }
 
     private static Link read(

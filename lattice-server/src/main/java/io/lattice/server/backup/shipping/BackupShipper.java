@@ -2,20 +2,23 @@ package io.lattice.server.backup.shipping;
 
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.gateway.placement.ErasureRecorder;
-import io.lattice.raft.GroupHandle;
+import io.lattice.raft.ClusterLife;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.statemachine.keyspace.FeatureLevel;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,87 +28,154 @@ public final class BackupShipper implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupShipper.class);
 
+    /// How many tenants write a segment at a time. The others wait, and the oldest backup goes first.
+    static final int PARALLEL_MAX = 64;
+
+    private static final int LARGE_SEGMENTS_MAX = 4;
+    private static final int UPKEEPS_MAX = 4;
     private static final Duration POLL_PAUSE = Duration.ofMillis(100);
 
-    private final Schedule schedule;
-    private final Continuity continuity;
-    private final Destination destination;
-    private final BaseThread bases;
-    private final ErasureMarker erasures;
-    private volatile @Nullable Thread thread;
+    private final Shipping shipping;
+    private final Workers segments = new Workers("lattice-backup-segment", PARALLEL_MAX);
+    private final List<Thread> threads =
+            List.of(
+                    Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::ship),
+                    Thread.ofVirtual().name("lattice-backup-owner").unstarted(this::defend));
+    private volatile Supplier<List<HostedTenant>> tenants = List::of;
+    private volatile boolean closed;
 
-    /// The shippers of the tenants that this node leads, by name. Owned by the thread.
+    /// The shippers of the tenants that this node leads, by name. Owned by the polling thread.
     private final Map<String, TenantShipper> shippers = new HashMap<>();
 
     /// Creates the shipper. The object store is opened when it is first needed.
     ///
     /// @param config settings that name a location
-    public BackupShipper(BackupConfig config) {
+    public BackupShipper(BackupConfig config, ClusterLife life) {
         Location location = Objects.requireNonNull(config.to(), "backup.to");
-        this.schedule = new Schedule(config.interval(), config.retention());
-        this.continuity = new Continuity(location.toString());
-        this.destination =
+        Schedule schedule = new Schedule(config.interval(), config.retention());
+        Destination destination =
                 new Destination(() ->
                         EncryptedStore.over(
                                 location.open(config.s3(), System.getenv()),
                                 config.keyring(),
                                 false));
-        this.bases = new BaseThread(destination);
-        this.erasures = new ErasureMarker(destination);
+        GuardedCalls calls = new GuardedCalls(destination, "lattice-backup-io", LARGE_SEGMENTS_MAX);
+        this.shipping =
+                new Shipping(
+                        schedule,
+                        new Continuity(location.toString()),
+                        new Ownership(
+                                life::id, () -> tenants.get(), schedule, calls.store(() -> {})),
+                        calls,
+                        new BaseWriter(destination),
+                        new Workers("lattice-backup-upkeep", UPKEEPS_MAX));
     }
 
     /// Returns what records the erasure of a tenant in this backup.
     public ErasureRecorder erasures() {
-        return erasures;
+        return new ErasureMarker(shipping);
     }
 
-    /// Starts the thread that writes segments.
-    public void start(Supplier<List<HostedTenant>> tenants) {
-        thread = Thread.ofPlatform().name("lattice-backup").daemon().start(() -> run(tenants));
+    /// Starts the threads.
+    public void start(Supplier<List<HostedTenant>> hosted) {
+        tenants = hosted;
+        threads.forEach(Thread::start);
     }
 
-    private void run(Supplier<List<HostedTenant>> tenants) {
-        try (GuardedCalls calls = new GuardedCalls(destination, "lattice-backup-io")) {
-            while (!destination.isClosed()) {
-                poll(tenants.get(), calls);
-                Thread.sleep(POLL_PAUSE);
+    private List<HostedTenant> led() {
+        return tenants.get().stream()
+                .filter(tenant ->
+                        tenant.group().view().isReadyLeader()
+                                && tenant.group().has(FeatureLevel.BACKUPS)
+                                && tenant.state().isServing())
+                .toList();
+    }
+
+    private void ship() {
+        try {
+            while (!closed) {
+                if (startWhatIsDue()) {
+                    Thread.sleep(POLL_PAUSE);
+                }
             }
         } catch (InterruptedException e) {
             LOG.debug("the backup has stopped", e);
         }
     }
 
-    private void poll(List<HostedTenant> tenants, GuardedCalls calls) throws InterruptedException {
-        Set<String> led = new HashSet<>();
-        for (HostedTenant tenant : tenants) {
-            GroupHandle group = tenant.group();
-            if (group.view().isReadyLeader()
-                    && group.has(FeatureLevel.BACKUPS)
-                    && tenant.state().isServing()) {
-                long term = group.view().term();
-                led.add(tenant.tenant().name());
-                shippers.compute(
-                                tenant.tenant().name(),
+    private record Due(HostedTenant tenant, TenantShipper shipper, long savedSecond) {}
+
+    /// Returns false if all workers have stayed busy for as long as a pause.
+    private boolean startWhatIsDue() throws InterruptedException {
+        Set<String> names = new HashSet<>();
+        List<Due> due = new ArrayList<>();
+        for (HostedTenant tenant : led()) {
+            String name = tenant.tenant().name();
+            long term = tenant.group().view().term();
+            names.add(name);
+            if (!segments.isBusy(name)) {
+                TenantShipper shipper =
+                        shippers.compute(
+                                name,
                                 (_, known) ->
-                                        known != null && known.term() == term
+                                        known != null && known.isFor(term)
                                                 ? known
-                                                : new TenantShipper(
-                                                        term, schedule, continuity, calls, bases))
-                        .poll(tenant);
+                                                : new TenantShipper(term, shipping));
+                shipper.startUpkeep(tenant);
+                if (shipper.isDue(tenant)) {
+                    due.add(new Due(tenant, shipper, tenant.state().backup().getWrittenSecond()));
+                }
             }
         }
-        shippers.keySet().retainAll(led);
+        shippers.keySet().retainAll(names);
+        due.sort(Comparator.comparingLong(Due::savedSecond));
+        for (Due next : due) {
+            String name = next.tenant.tenant().name();
+            if (!segments.reserve(name, POLL_PAUSE)) {
+                return false;
+            }
+            var _ = segments.start(name, () -> next.shipper.poll(next.tenant));
+        }
+        return true;
+    }
+
+    /// Only a leader speaks for its life. A node that has outlived its majority must not hold the location.
+    private void defend() {
+        try {
+            while (!closed) {
+                Thread.sleep(shipping.schedule().pollPause());
+                try {
+                    if (led().stream()
+                            .anyMatch(tenant -> !tenant.state().backup().getTimeline().isEmpty())) {
+                        shipping.ownership().poll();
+                    }
+                } catch (IOException e) {
+                    LOG.debug("the location's owner is unknown; the next segment reports that", e);
+                }
+            }
+        } catch (InterruptedException | CancellationException e) {
+            LOG.debug("the backup has stopped", e);
+        }
+    }
+
+    /// Saves the last changes, which takes ten seconds at most, and then closes the shipper. The node must
+    /// serve no more clients, and its groups must still be open.
+    public void finish() throws InterruptedException {
+        try {
+            new LastSegments(shipping).save(tenants.get());
+        } finally {
+            close();
+        }
     }
 
     /// Abandons the uploads in flight. Their threads release the stores within a moment.
     @Override
     public void close() {
-        destination.close();
-        Thread started = thread;
-        if (started != null) {
-            started.interrupt();
-        }
-        bases.close();
-        erasures.close();
+        closed = true;
+        threads.forEach(Thread::interrupt);
+        segments.close();
+        shipping.upkeep().close();
+        shipping.bases().close();
+        shipping.calls().close();
     }
 }

@@ -18,7 +18,7 @@ record Continuity(String location) {
     /// Checks that this node may write the tenant's next object.
     void require(ObjectStore store, HostedTenant tenant) throws IOException {
         BackupMark mark = tenant.state().backup();
-        if (mark.getAcceptedBase() > mark.getBase().getSequence()) {
+        if (Marks.acceptsChange(mark)) {
             return;
         }
         TimelineId timeline = new TimelineId(tenant.tenant().name(), mark.getTimeline());
@@ -27,7 +27,11 @@ record Continuity(String location) {
                     "the leader finds no folder %s in %s, which may not be mounted or not be shared by all nodes. %s"
                             .formatted(timeline, location, ACCEPT));
         }
-        String keyId = mark.getBase().getKeyId();
+        requireKey(store, mark.getBase().getKeyId());
+    }
+
+    /// Checks that this node encrypts with a key or with a later one, unless the id is empty.
+    static void requireKey(ObjectStore store, String keyId) throws IOException {
         if (!keyId.isEmpty() && !store.hasKeyAsNewAs(keyId)) {
             String found =
                     store.keyId().isEmpty()

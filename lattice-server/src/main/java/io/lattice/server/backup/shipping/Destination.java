@@ -5,8 +5,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /// The object store of a node. It is opened at its first use, and again after that has failed.
-/// Thread-safe.
-final class Destination implements AutoCloseable {
+/// It is never closed, because a call to it may hang when the process ends. Thread-safe.
+final class Destination {
 
     /// Opens the object store.
     interface Opener {
@@ -15,7 +15,6 @@ final class Destination implements AutoCloseable {
 
     private final Opener opener;
     private @Nullable ObjectStore store;
-    private volatile boolean closed;
 
     Destination(Opener opener) {
         this.opener = opener;
@@ -27,16 +26,5 @@ final class Destination implements AutoCloseable {
             store = opener.open();
         }
         return store;
-    }
-
-    boolean isClosed() {
-        return closed;
-    }
-
-    /// Tells the threads to give up. The store stays open, because a call to it may hang and the
-    /// process is about to end.
-    @Override
-    public void close() {
-        closed = true;
     }
 }

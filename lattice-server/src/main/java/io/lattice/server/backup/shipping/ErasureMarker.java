@@ -2,8 +2,8 @@ package io.lattice.server.backup.shipping;
 
 import io.grpc.Deadline;
 import io.lattice.gateway.placement.ErasureRecorder;
-import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Durations;
@@ -15,7 +15,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 
 /// Writes the [ErasureMark] of a tenant on the node that an administrator has called. Thread-safe.
-public final class ErasureMarker implements ErasureRecorder, AutoCloseable {
+public final class ErasureMarker implements ErasureRecorder {
 
     /// The recorder of a node that has no backup.
     public static final ErasureRecorder NONE =
@@ -28,28 +28,31 @@ public final class ErasureMarker implements ErasureRecorder, AutoCloseable {
     /// Shorter than the deadline that `lattice tenant erase` gives its call.
     private static final Duration TIME_MAX = Duration.ofSeconds(8);
 
-    private final GuardedCalls calls;
+    private final Shipping shipping;
 
-    ErasureMarker(Destination destination) {
-        this.calls = new GuardedCalls(destination, "lattice-backup-erase-io");
+    ErasureMarker(Shipping shipping) {
+        this.shipping = shipping;
     }
 
     @Override
-    public synchronized void record(String tenant, String timeline) throws IOException {
+    public void record(String tenant, String timeline) throws IOException {
         Deadline deadline = Deadline.after(TIME_MAX.toMillis(), TimeUnit.MILLISECONDS);
         ObjectStore store =
-                calls.store(() -> {
-                    if (deadline.isExpired()) {
-                        throw new CancellationException(
-                                "its location has not responded for " + Durations.format(TIME_MAX));
-                    }
-                });
+                shipping.calls()
+                        .store(() -> {
+                            if (deadline.isExpired()) {
+                                throw new CancellationException(
+                                        "its location has not responded for "
+                                                + Durations.format(TIME_MAX));
+                            }
+                        });
         TimelineId id = new TimelineId(tenant, timeline);
         try {
-            List<TimelineId> stored = Catalog.timelineIds(store, tenant);
+            TenantFolder folder = TenantFolder.list(store, tenant);
             if (timeline.isEmpty()) {
-                requireEnded(stored, ErasureMark.list(store, tenant));
-            } else if (stored.contains(id)) {
+                markEarlier(store, folder);
+            } else if (folder.timelines().contains(id)) {
+                var _ = shipping.ownership().requireOwned(store, true);
                 new ErasureMark(id, Instant.now().getEpochSecond()).write(store);
             } else {
                 // If the share is not mounted on this node, the mark would go to its own disk.
@@ -60,18 +63,17 @@ public final class ErasureMarker implements ErasureRecorder, AutoCloseable {
         }
     }
 
-    /// Checks that a restore would find no data under the name of a tenant without a timeline. Such
-    /// data is not marked, because it may be another cluster's, whose standby is being erased.
-    private static void requireEnded(List<TimelineId> stored, List<ErasureMark> marks)
-            throws IOException {
-        if (!stored.isEmpty()
-                && marks.stream().noneMatch(mark -> mark.timeline().equals(stored.getLast()))) {
-            throw new IOException("the tenant has not written the timeline " + stored.getLast());
+    /// Ends what is stored under the name of a tenant without a timeline, such as one that a restore has
+    /// skipped. The mark names an empty timeline of this life, so that it counts only where this life does.
+    private void markEarlier(ObjectStore store, TenantFolder folder) throws IOException {
+        List<TimelineId> stored = folder.timelines();
+        if (stored.isEmpty()
+                || folder.erasures().stream()
+                        .anyMatch(
+                                mark -> mark.timeline().ordinal() >= stored.getLast().ordinal())) {
+            return;
         }
-    }
-
-    @Override
-    public void close() {
-        calls.close();
+        String life = shipping.ownership().requireOwned(store, false).owner();
+        new ErasureMark(folder.begin(store, life), Instant.now().getEpochSecond()).write(store);
     }
 }

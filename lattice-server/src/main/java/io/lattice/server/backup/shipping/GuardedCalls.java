@@ -1,5 +1,6 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
 import io.lattice.server.time.Durations;
@@ -7,41 +8,48 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Makes the calls of one thread to the object store on a companion thread. A network file system
+/// Makes calls to the object store on companion threads. A network file system
 /// or a bucket can block a call for any time. The calling thread must nevertheless be able to
 /// release its view of the node's store, and to report the failure.
 final class GuardedCalls implements AutoCloseable {
 
     private static final Duration CALL_TIME_MAX = Duration.ofMinutes(2);
     private static final long POLL_MS = 200;
-    private static final int WAITING_MAX = 4;
+
+    /// Further calls fail. The callers are fewer, so only abandoned calls that hang reach this limit.
+    private static final int THREADS_MAX = 256;
+
+    /// An upload is buffered in memory, so only a few at a time may grow beyond this size.
+    private static final int SMALL_BYTES_MAX = 256 << 10;
 
     private final Destination destination;
     private final ThreadPoolExecutor companion;
+    private final Semaphore largeUploads;
 
-    GuardedCalls(Destination destination, String threadName) {
+    GuardedCalls(Destination destination, String threadName, int largeUploadsMax) {
         this.destination = destination;
+        this.largeUploads = new Semaphore(largeUploadsMax, true);
         this.companion =
                 new ThreadPoolExecutor(
-                        1,
-                        1,
-                        1,
-                        TimeUnit.MINUTES,
-                        new ArrayBlockingQueue<>(WAITING_MAX),
+                        0,
+                        THREADS_MAX,
+                        15,
+                        TimeUnit.SECONDS,
+                        new SynchronousQueue<>(),
                         Thread.ofPlatform().name(threadName).daemon().factory());
-        companion.allowCoreThreadTimeOut(true);
     }
 
-    /// Returns a store that can only write, list and delete.
+    /// Returns a store that can write, list and delete. It opens objects, but gives no content.
     ///
     /// @param check runs while a call waits, and abandons the call by throwing
     ObjectStore store(Runnable check) {
@@ -85,6 +93,9 @@ final class GuardedCalls implements AutoCloseable {
             }
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
+            if (cause instanceof BadObjectException bad) {
+                throw bad;
+            }
             throw new IOException(
                     cause instanceof IOException ? cause.getMessage() : String.valueOf(cause), e);
         } catch (InterruptedException e) {
@@ -122,39 +133,13 @@ final class GuardedCalls implements AutoCloseable {
 
         @Override
         public Upload create(String path) throws IOException {
-            Upload upload = call(store -> store.create(path));
-            return new Upload() {
-                @Override
-                public void write(byte[] bytes, int offset, int length) throws IOException {
-                    run(_ -> upload.write(bytes, offset, length));
-                }
-
-                @Override
-                public void expect(long bytes) {
-                    upload.expect(bytes);
-                }
-
-                @Override
-                public void commit() throws IOException {
-                    run(_ -> upload.commit());
-                }
-
-                // Does not wait, because the caller may have to release its view. A later upkeep
-                // removes what a failure here leaves.
-                @Override
-                public void close() throws IOException {
-                    var _ =
-                            submit(_ -> {
-                                upload.close();
-                                return true;
-                            });
-                }
-            };
+            return new GuardedUpload(this, call(store -> store.create(path)));
         }
 
         @Override
-        public InputStream open(String path) {
-            throw new UnsupportedOperationException("a node reads no backups");
+        public InputStream open(String path) throws IOException {
+            run(store -> store.open(path).close());
+            return InputStream.nullInputStream();
         }
 
         @Override
@@ -191,6 +176,69 @@ final class GuardedCalls implements AutoCloseable {
         @Override
         public void close() {
             // The destination owns the real store.
+        }
+    }
+
+    /// The calls lock the upload, because an abandoned one may still run when the upload is closed.
+    private final class GuardedUpload extends Upload {
+        private final Store store;
+        private final Upload upload;
+        private long written;
+        private boolean large;
+
+        GuardedUpload(Store store, Upload upload) {
+            this.store = store;
+            this.upload = upload;
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            written += length;
+            try {
+                while (written > SMALL_BYTES_MAX && !large) {
+                    store.check.run();
+                    large = largeUploads.tryAcquire(POLL_MS, TimeUnit.MILLISECONDS);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new CancellationException("the node stops");
+            }
+            store.run(_ -> {
+                synchronized (upload) {
+                    upload.write(bytes, offset, length);
+                }
+            });
+        }
+
+        @Override
+        public void expect(long bytes) {
+            upload.expect(bytes);
+        }
+
+        @Override
+        public void commit() throws IOException {
+            store.run(_ -> {
+                synchronized (upload) {
+                    upload.commit();
+                }
+            });
+        }
+
+        /// Does not wait, because the caller may have to release its view. A later upkeep removes what a
+        /// failure here leaves.
+        @Override
+        public void close() throws IOException {
+            if (large) {
+                large = false;
+                largeUploads.release();
+            }
+            var _ =
+                    submit(_ -> {
+                        synchronized (upload) {
+                            upload.close();
+                        }
+                        return true;
+                    });
         }
     }
 }

@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.BackupMarkOrBuilder;
+import io.lattice.server.backup.format.TimelineId;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
@@ -39,6 +40,22 @@ final class Marks {
         return one.getHeld() == other.getHeld()
                 && one.getSequence() == other.getSequence()
                 && one.getTimeline().equals(other.getTimeline());
+    }
+
+    /// Returns the timeline that a tenant's mark names.
+    static TimelineId timeline(HostedTenant tenant, BackupMark mark) {
+        return new TimelineId(tenant.tenant().name(), mark.getTimeline());
+    }
+
+    /// Returns whether `backup now --accept-change` is still in effect.
+    static boolean acceptsChange(BackupMark mark) {
+        return mark.getAcceptedBase() > mark.getBase().getSequence();
+    }
+
+    /// Returns whether `backup now --take-over` has neither succeeded nor failed yet.
+    static boolean takesOver(BackupMark mark) {
+        return mark.getTakeOverRequest()
+                > Math.max(mark.getServedRequests(), mark.getFailedRequests());
     }
 
     /// Returns the text that a mark keeps of a failure.

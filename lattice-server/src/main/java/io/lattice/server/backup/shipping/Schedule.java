@@ -10,7 +10,7 @@ import java.time.Duration;
 /// @param retention how far back every revision stays restorable
 record Schedule(Duration interval, Duration retention) {
 
-    private static final Duration BASE_AGE_MAX = Duration.ofDays(1);
+    static final Duration BASE_AGE_MAX = Duration.ofDays(1);
 
     /// A base is due when the segments after the last one are this many times its size. That bounds
     /// the time of a restore, while bases cost only a fraction of what segments do.
@@ -18,6 +18,7 @@ record Schedule(Duration interval, Duration retention) {
 
     private static final long SEGMENT_BYTES_MIN = 64 << 20;
     private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(10);
+    private static final Duration POLL_PAUSE_MAX = Duration.ofSeconds(5);
     private static final Duration UPKEEP_PAUSE_MAX = Duration.ofMinutes(10);
 
     /// Returns whether the keyspace has changed since its newest segment.
@@ -57,5 +58,10 @@ record Schedule(Duration interval, Duration retention) {
     /// Returns the pause between two checks of the stored objects, each followed by pruning.
     long upkeepNanos() {
         return Math.min(UPKEEP_PAUSE_MAX.toNanos(), retention.dividedBy(2).toNanos());
+    }
+
+    /// Returns the pause between two looks for other clusters' claims.
+    Duration pollPause() {
+        return interval.compareTo(POLL_PAUSE_MAX) < 0 ? interval : POLL_PAUSE_MAX;
     }
 }

@@ -4,20 +4,18 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.format.Catalog;
-import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
+import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
-import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.transfer.HistoryExport;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,118 +26,210 @@ import org.slf4j.LoggerFactory;
 /// A segment is uploaded first, and only then named by the mark. If the node dies in between, the
 /// next leader writes another segment from the same mark. Both are true history.
 ///
-/// Only the thread that writes segments uses this class.
+/// One thread at a time uses an instance.
 final class TenantShipper {
 
     private static final Logger LOG = LoggerFactory.getLogger(TenantShipper.class);
 
+    /// The pause after an attempt that has neither worked nor failed.
+    private static final long UNDECIDED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final long term;
+    private final String life;
+    private final Shipping shipping;
     private final Schedule schedule;
-    private final Continuity continuity;
-    private final GuardedCalls calls;
-    private final BaseThread bases;
+    private final BaseWriter bases;
 
     private long segmentNanos = System.nanoTime();
     private long retryNanos = segmentNanos;
     private long upkeepNanos = segmentNanos;
+
+    /// When this leader first saw the newest request, or else when it began.
+    private long askedNanos = segmentNanos;
+
     private long attemptedRequests = -1;
 
-    /// Whether the stored objects were compared with the mark since the last failure.
-    private boolean checked;
+    /// Whether the stored objects were compared with the mark since the last failure. A failed upkeep
+    /// resets it from its own thread, so that the next poll reports the cause.
+    private volatile boolean checked;
 
-    TenantShipper(
-            long term,
-            Schedule schedule,
-            Continuity continuity,
-            GuardedCalls calls,
-            BaseThread bases) {
+    TenantShipper(long term, Shipping shipping) {
         this.term = term;
-        this.schedule = schedule;
-        this.continuity = continuity;
-        this.calls = calls;
-        this.bases = bases;
+        this.life = shipping.ownership().life();
+        this.shipping = shipping;
+        this.schedule = shipping.schedule();
+        this.bases = shipping.bases();
     }
 
-    long term() {
-        return term;
+    /// Returns whether this shipper is the one for a term and for the node's present life.
+    boolean isFor(long currentTerm) {
+        return term == currentTerm && life.equals(shipping.ownership().life());
+    }
+
+    /// Returns whether [#poll] has something to do. This does not block.
+    boolean isDue(HostedTenant tenant) {
+        Keyspace state = tenant.state();
+        BackupMark mark = state.backup();
+        if (isNewlyRequested(mark)) {
+            return true;
+        }
+        if ((isBlank(state) && !isRequested(mark)) || System.nanoTime() - retryNanos < 0) {
+            return false;
+        }
+        return !checked
+                || !mark.getHeld()
+                || shipping.ownership().isInDoubt()
+                || isSegmentDue(tenant)
+                || (isBaseDue(state) && bases.isFreeFor(tenant));
+    }
+
+    private static boolean isRequested(BackupMark mark) {
+        return mark.getRequests() > mark.getServedRequests();
+    }
+
+    private boolean isNewlyRequested(BackupMark mark) {
+        return isRequested(mark) && mark.getRequests() > attemptedRequests;
+    }
+
+    private boolean isSegmentDue(HostedTenant tenant) {
+        Keyspace state = tenant.state();
+        return isRequested(state.backup())
+                || !state.backup().getSegmentFailure().isEmpty()
+                || (Schedule.hasChanged(state)
+                        && (isCatalog(tenant) || System.nanoTime() - segmentNanos >= 0));
+    }
+
+    private boolean isBaseDue(Keyspace state) {
+        return schedule.isBaseDue(state.backup(), SegmentNames.nextSecond(state));
     }
 
     /// Does what is due, and records a failure in the mark.
     void poll(HostedTenant tenant) throws InterruptedException {
-        Keyspace state = tenant.state();
-        BackupMark mark = state.backup();
-        boolean requested = mark.getRequests() > mark.getServedRequests();
-        if (isBlank(state) && !requested) {
-            return;
-        }
-        boolean newlyRequested = requested && mark.getRequests() > attemptedRequests;
-        if (System.nanoTime() - retryNanos < 0 && !newlyRequested) {
-            return;
+        BackupMark mark = tenant.state().backup();
+        if (isNewlyRequested(mark)) {
+            askedNanos = System.nanoTime();
         }
         attemptedRequests = mark.getRequests();
         try {
-            try {
-                work(tenant, requested);
-            } catch (CancellationException | StoreUnavailableException e) {
-                throw e;
-            } catch (IOException | RuntimeException e) {
-                checked = false;
-                retryNanos = System.nanoTime() + schedule.retryNanos();
+            work(tenant, mark);
+        } catch (CancellationException | StoreUnavailableException e) {
+            retryNanos = System.nanoTime() + UNDECIDED_NANOS;
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            checked = false;
+            boolean undecided = e instanceof NotOwnerException refusal && refusal.isUndecided();
+            retryNanos = System.nanoTime() + (undecided ? UNDECIDED_NANOS : schedule.retryNanos());
+            if (!undecided) {
                 report(tenant, e);
             }
-        } catch (CancellationException | StoreUnavailableException e) {
-            LOG.debug("the backup of tenant {} was interrupted", tenant.tenant().name(), e);
-            retryNanos =
-                    System.nanoTime()
-                            + Math.min(schedule.retryNanos(), TimeUnit.SECONDS.toNanos(1));
         }
     }
 
-    private void work(HostedTenant tenant, boolean requested)
+    private void work(HostedTenant tenant, BackupMark mark)
             throws IOException, InterruptedException {
-        long requests = attemptedRequests;
-        if (isBlank(tenant.state()) && !timelines(tenant).isEmpty()) {
-            // An empty cluster that starts after a disaster must not hide the real backup.
+        Upkeep upkeep = new Upkeep(shipping.store(), tenant);
+        shipping.continuity().require(shipping.store(), tenant);
+        if (isBlank(tenant.state()) && !mayBeginBlank(tenant, mark)) {
             var _ =
                     Marks.change(
-                            tenant, mark -> mark.setServedRequests(requests).clearSegmentFailure());
+                            tenant,
+                            next ->
+                                    next.setServedRequests(mark.getRequests())
+                                            .clearSegmentFailure());
             return;
         }
-        boolean upkeepDue = System.nanoTime() - upkeepNanos >= 0;
-        if (!checked || requested || upkeepDue) {
-            continuity.require(calls.store(() -> {}), tenant);
+        shipping.ownership().require(mark, askedNanos);
+        if (isRequested(mark)) {
+            var _ = upkeep.check(true);
+            upkeep.checkOtherTimelines(shipping.ownership());
+            BackupMark now = tenant.state().backup();
+            if (Marks.takesOver(mark) && !now.getConflict().isEmpty()) {
+                upkeep.leave(now);
+            }
+            if (!now.getPruneFailure().isEmpty()
+                    || !now.getLocation().equals(shipping.continuity().location())) {
+                upkeepNanos = System.nanoTime();
+            }
+        } else if (!checked) {
+            upkeep.checkEnd();
         }
-        if (!checked || requested) {
-            Upkeep.check(calls.store(() -> {}), tenant);
-            checked = true;
-        }
+        checked = true;
         if (!tenant.state().backup().getHeld()) {
+            upkeep.requireWritable();
             beginChain(tenant);
         }
+        shipIfDue(tenant);
+    }
+
+    /// An empty tenant must not hide the backup under its name, and has nothing to lose without one.
+    private boolean mayBeginBlank(HostedTenant tenant, BackupMark mark)
+            throws IOException, InterruptedException {
         try {
-            shipIfDue(tenant, requested);
-        } finally {
-            // Pruning must go on while segments fail, because the location may be full.
-            if (upkeepDue && bases.startUpkeep(tenant, schedule.retention())) {
-                upkeepNanos = System.nanoTime() + schedule.upkeepNanos();
-            }
+            shipping.ownership().require(mark, askedNanos);
+        } catch (NotOwnerException e) {
+            LOG.debug("the empty tenant {} begins no backup", tenant.tenant().name(), e);
+            return false;
+        }
+        return Catalog.timelineIds(shipping.store(), tenant.tenant().name()).isEmpty();
+    }
+
+    /// Starts the periodic check and the pruning if they are due. They go on while segments fail,
+    /// because the location may be full. This does not block.
+    void startUpkeep(HostedTenant tenant) throws InterruptedException {
+        String name = tenant.tenant().name();
+        long now = System.nanoTime();
+        if (now - upkeepNanos >= 0
+                && attemptedRequests >= 0
+                && !tenant.state().backup().getTimeline().isEmpty()
+                && !shipping.ownership().isInDoubt()
+                && shipping.upkeep().reserve(name, Duration.ZERO)) {
+            upkeepNanos = now + schedule.upkeepNanos();
+            long asked = askedNanos;
+            var _ = shipping.upkeep().start(name, () -> upkeep(tenant, asked));
         }
     }
 
-    private void shipIfDue(HostedTenant tenant, boolean requested)
-            throws IOException, InterruptedException {
-        Keyspace state = tenant.state();
-        BackupMark mark = state.backup();
-        long now = System.nanoTime();
-        boolean baseFree = bases.isFreeFor(tenant);
-        boolean base = baseFree && schedule.isBaseDue(mark, nextSecond(state));
-        if (requested
-                || base
-                || !mark.getSegmentFailure().isEmpty()
-                || (Schedule.hasChanged(state) && (isCatalog(tenant) || now - segmentNanos >= 0))) {
-            segmentNanos = now + schedule.interval().toNanos();
-            continuity.require(calls.store(() -> {}), tenant);
-            ship(tenant, base || (baseFree && hasKeyChanged(mark)));
+    private void upkeep(HostedTenant tenant, long asked) throws InterruptedException {
+        try {
+            shipping.continuity().require(shipping.store(), tenant);
+            shipping.ownership().require(tenant.state().backup(), asked);
+            Upkeep upkeep = new Upkeep(shipping.store(), tenant);
+            upkeep.checkOtherTimelines(shipping.ownership());
+            TimelineId timeline = upkeep.check(false);
+            if (timeline != null) {
+                new Pruning(shipping.store(), schedule.retention()).run(tenant, timeline);
+            }
+        } catch (CancellationException | StoreUnavailableException e) {
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            LOG.warn(
+                    "the upkeep of the backup of tenant {} has failed: {}",
+                    tenant.tenant().name(),
+                    Marks.describe(e));
+            LOG.debug("the cause", e);
+            checked = false;
+        }
+    }
+
+    private void shipIfDue(HostedTenant tenant) throws IOException, InterruptedException {
+        boolean due = isSegmentDue(tenant);
+        boolean reserved =
+                (isBaseDue(tenant.state()) || (due && hasKeyChanged(tenant.state().backup())))
+                        && bases.reserve(tenant);
+        if (!due && !reserved) {
+            return;
+        }
+        segmentNanos = System.nanoTime() + schedule.interval().toNanos();
+        try (TenantView view = TenantView.of(tenant)) {
+            BackupMark after = ship(view);
+            if (reserved) {
+                bases.startBase(view.share(), after, life);
+                reserved = false;
+            }
+        } finally {
+            if (reserved) {
+                bases.release(tenant);
+            }
         }
     }
 
@@ -148,21 +238,10 @@ final class TenantShipper {
         return tenant.tenant().name().equals(StandaloneManifest.CATALOG);
     }
 
-    /// Returns a second before which all changes so far were made.
-    private static long nextSecond(Keyspace state) {
-        return Math.max(Instant.now().getEpochSecond(), state.markedSecond()) + 1;
-    }
-
     /// Returns whether new objects get another key than the newest base has. A new base then lets
     /// the old key age out with the retention.
     private boolean hasKeyChanged(BackupMark mark) throws IOException {
-        return !calls.store(() -> {}).keyId().equals(mark.getBase().getKeyId());
-    }
-
-    private List<TimelineId> timelines(HostedTenant tenant) throws IOException {
-        ObjectStore store = calls.store(() -> {});
-        Upkeep.requireWritable(store, tenant);
-        return Catalog.timelineIds(store, tenant.tenant().name());
+        return !shipping.store().keyId().equals(mark.getBase().getKeyId());
     }
 
     /// Returns whether a tenant has neither data nor a backup of its own.
@@ -172,16 +251,21 @@ final class TenantShipper {
 
     /// Sets the hold at the current revision. Segments follow from there, and need a new base.
     private void beginChain(HostedTenant tenant) throws IOException, InterruptedException {
-        String nextTimeline = TimelineId.idAfter(timelines(tenant));
+        String known = tenant.state().backup().getTimeline();
+        ObjectStore store = shipping.store();
+        String timeline =
+                known.isEmpty()
+                        ? TenantFolder.list(store, tenant.tenant().name()).begin(store, life).id()
+                        : known;
         BackupMark begun =
                 Marks.change(
                         tenant,
                         mark -> {
-                            if (mark.getHeld()) {
+                            if (mark.getHeld() || !mark.getTimeline().equals(known)) {
                                 return null;
                             }
                             if (mark.getTimeline().isEmpty()) {
-                                mark.setTimeline(nextTimeline);
+                                mark.setTimeline(timeline).setLife(life).clearSource();
                             } else {
                                 // A segment with the next sequence may be stored but not marked.
                                 mark.setSequence(mark.getSequence() + 2);
@@ -199,67 +283,38 @@ final class TenantShipper {
                 begun.getTimeline());
     }
 
-    private void ship(HostedTenant tenant, boolean withBase)
-            throws IOException, InterruptedException {
-        try (TenantView view = TenantView.of(tenant)) {
-            Keyspace state = view.state();
-            BackupMark from = state.backup();
-            // A change of the mark is always fsynced, and so is all before it. With durability
-            // "async", a power cut could otherwise take back revisions that the segment contains.
-            var _ =
-                    Marks.change(
-                            tenant,
-                            mark -> from.getHeld() && Marks.haveSameEnd(mark, from) ? mark : null);
-            ObjectName.Segment name = nextName(state);
-            Segments.Written written = write(view, name);
-            BackupMark after =
-                    Marks.change(
-                            tenant,
-                            mark ->
-                                    Marks.haveSameEnd(mark, from)
-                                            ? moved(mark, state, name, written)
-                                            : null);
-            if (!from.getSegmentFailure().isEmpty()) {
-                LOG.info("the backup of tenant {} works again", tenant.tenant().name());
-            }
-            if (withBase) {
-                bases.startBase(view.share(), after);
-            }
-        }
-    }
-
-    private static ObjectName.Segment nextName(Keyspace state) {
-        BackupMark from = state.backup();
-
-        return new ObjectName.Segment(
-                from.getSequence() + 1,
-                from.getRevision() + 1,
-                state.revision(),
-                nextSecond(state),
-                ThreadLocalRandom.current().nextInt());
-    }
-
-    private Segments.Written write(TenantView view, ObjectName.Segment name) throws IOException {
+    /// Writes a segment, and returns the mark that names it.
+    private BackupMark ship(TenantView view) throws IOException, InterruptedException {
+        HostedTenant tenant = view.tenant();
         Keyspace state = view.state();
-        return Segments.write(
-                calls.store(view::check),
-                view.timeline(),
-                name,
-                view.tenant().tenant().group(),
-                new Link(state.backup().getName(), state.backup().getHash()),
-                state.backup().getSetbacksList(),
-                sink -> {
-                    HistoryExport export =
-                            new HistoryExport(
-                                    view.view(),
-                                    state.id(),
-                                    record -> {
-                                        view.check();
-                                        sink.accept(record);
-                                    });
-                    export.changes(name.first());
-                    export.end(state.auth() != AuthState.EMPTY && Schedule.haveUsersChanged(state));
-                });
+        BackupMark from = state.backup();
+        // A change of the mark is always fsynced, and so is all before it. With durability
+        // "async", a power cut could otherwise take back revisions that the segment contains.
+        BackupMark announced =
+                Marks.change(
+                        tenant,
+                        mark ->
+                                from.getHeld() && Marks.haveSameEnd(mark, from)
+                                        ? SegmentNames.withAttempt(mark, state)
+                                        : null);
+        ObjectName.Segment name = SegmentNames.recorded(state, announced.getAttempts());
+        Segments.Written written =
+                view.writeSegment(shipping.calls().store(view::check), name, life);
+        BackupMark.Attempts none =
+                BackupMark.Attempts.newBuilder()
+                        .setComplete(tenant.group().has(FeatureLevel.IDENTITIES))
+                        .build();
+        BackupMark after =
+                Marks.change(
+                        tenant,
+                        mark ->
+                                Marks.haveSameEnd(mark, from)
+                                        ? moved(mark, state, name, written).setAttempts(none)
+                                        : null);
+        if (!from.getSegmentFailure().isEmpty()) {
+            LOG.info("the backup of tenant {} works again", tenant.tenant().name());
+        }
+        return after;
     }
 
     private BackupMark.Builder moved(
@@ -272,13 +327,13 @@ final class TenantShipper {
                 .setName(written.link().name())
                 .setHash(written.link().hash())
                 .setSecond(name.second())
-                .setLocation(continuity.location())
+                .setLocation(shipping.continuity().location())
                 .setWrittenSecond(Instant.now().getEpochSecond())
                 .setCompactRevision(state.compactRevision())
                 .setAuthRevision(state.auth().revision())
                 .setAuthEnabled(state.auth().enabled())
                 .setBytesSinceBase(mark.getBytesSinceBase() + written.bytes())
-                .setServedRequests(state.backup().getRequests())
+                .setServedRequests(attemptedRequests)
                 .clearSegmentFailure();
     }
 

@@ -1,10 +1,19 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.Link;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Provenance;
+import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.transfer.HistoryExport;
+import java.io.IOException;
 import java.util.concurrent.CancellationException;
 
 /// One state of a tenant, from which a segment and perhaps a base are written.
@@ -32,6 +41,36 @@ record TenantView(HostedTenant tenant, StateStore store, ReadView view) implemen
 
     TimelineId timeline() {
         return new TimelineId(tenant.tenant().name(), state().backup().getTimeline());
+    }
+
+    Provenance provenance(String life) {
+        return new Provenance(tenant.tenant().group(), life, state().residence().getTenantId());
+    }
+
+    /// Stores the changes after the mark as a segment.
+    Segments.Written writeSegment(ObjectStore location, ObjectName.Segment name, String life)
+            throws IOException {
+        Keyspace state = state();
+        BackupMark mark = state.backup();
+        return Segments.write(
+                location,
+                timeline(),
+                name,
+                provenance(life),
+                new Link(mark.getName(), mark.getHash()),
+                mark.getSetbacksList(),
+                sink -> {
+                    HistoryExport export =
+                            new HistoryExport(
+                                    view,
+                                    state.id(),
+                                    record -> {
+                                        check();
+                                        sink.accept(record);
+                                    });
+                    export.changes(name.first());
+                    export.end(state.auth() != AuthState.EMPTY && Schedule.haveUsersChanged(state));
+                });
     }
 
     /// Checks that the view may stay open.

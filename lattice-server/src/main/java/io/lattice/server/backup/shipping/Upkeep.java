@@ -1,158 +1,164 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.gateway.admin.HostedTenant;
-import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.store.BackupMark;
-import io.lattice.proto.store.BackupMarkOrBuilder;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.ObjectStore;
-import io.lattice.statemachine.mvcc.TimeMarks;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Compares a tenant's stored objects with its backup mark, and deletes those that have expired.
-/// Without the comparison, a backup would go on adding segments to a location that was emptied or
-/// changed, and nothing could be restored from it.
-final class Upkeep {
+/// Compares a tenant's stored objects with its backup mark. Otherwise a backup would go on adding
+/// segments to a location that was emptied or changed, and nothing could be restored from it. No check
+/// lists the segments before the newest base.
+record Upkeep(ObjectStore store, HostedTenant tenant) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
 
-    /// An unfinished upload of this age belongs to a former leader.
-    private static final Duration UPLOAD_AGE_MAX = Duration.ofHours(1);
-
-    private Upkeep() {}
-
-    /// Asks for a base or for another timeline if the stored objects need that.
-    static void check(ObjectStore store, HostedTenant tenant)
-            throws IOException, InterruptedException {
-        var _ = checked(store, tenant, true);
-    }
-
-    /// Checks the objects, and then deletes those that the retention does not need.
-    static void checkAndPrune(ObjectStore store, HostedTenant tenant, Duration retention)
-            throws IOException, InterruptedException {
-        Timeline timeline = checked(store, tenant, false);
-        if (timeline == null) {
+    /// Checks only that the timeline ends as the mark says, which takes one request if it does.
+    void checkEnd() throws IOException, InterruptedException {
+        BackupMark before = tenant.state().backup();
+        if (before.getTimeline().isEmpty()) {
             return;
         }
-        Instant now = Instant.now();
-        for (ObjectName expired : timeline.expired(now.minus(retention).getEpochSecond())) {
-            store.delete(timeline.id().path(expired));
+        Timeline end =
+                Timeline.listFrom(store, Marks.timeline(tenant, before), before.getSequence());
+        if (!leaveIfForeign(end, before) && end.at(before.getSequence()).isEmpty()) {
+            var _ = check(true);
         }
-        store.discardUploads(timeline.id().toString(), now.minus(UPLOAD_AGE_MAX));
     }
 
-    /// Returns the tenant's timeline, or null if it has none that this cluster may prune.
+    /// Asks for a base or for another timeline if the stored objects need that.
     ///
     /// @param mayBeginFolder whether a folder that is gone counts as a gap. Otherwise it is left to
     ///     [Continuity], because a share may have been unmounted since that check
-    private static @Nullable Timeline checked(
-            ObjectStore store, HostedTenant tenant, boolean mayBeginFolder)
-            throws IOException, InterruptedException {
+    /// @return the tenant's timeline, or null if it has none that may be pruned now
+    @Nullable TimelineId check(boolean mayBeginFolder) throws IOException, InterruptedException {
         BackupMark before = tenant.state().backup();
         if (before.getTimeline().isEmpty()) {
             return null;
         }
-        Timeline timeline =
-                Timeline.list(store, new TimelineId(tenant.tenant().name(), before.getTimeline()));
-        if (isAhead(timeline, tenant.state().backup())) {
-            leave(tenant, timeline, mark -> isAhead(timeline, mark));
-            return null;
-        }
-        if (isNextSegmentForeign(tenant, timeline, before)) {
-            leave(tenant, timeline, mark -> Marks.haveSameEnd(mark, before));
+        TimelineId id = Marks.timeline(tenant, before);
+        Timeline timeline = Timeline.listUsable(store, id, before.getBase().getSequence());
+        if (leaveIfForeign(timeline, before)) {
             return null;
         }
         if (!HostedTenant.isRestorable(before)) {
-            return timeline;
+            return id;
         }
         if (!reaches(timeline, before)) {
-            if (!mayBeginFolder && store.hasVanished(timeline.id().toString())) {
-                return null;
+            if (mayBeginFolder || !store.hasVanished(id.toString())) {
+                countGap(id, before);
             }
-            requireWritable(store, tenant);
-            if (reaches(Timeline.list(store, timeline.id()), before)) {
-                return null;
-            }
-            LOG.warn(
-                    "timeline {} lacks objects that were written to it: a new base follows",
-                    timeline.id());
-            var _ =
-                    Marks.change(
-                            tenant,
-                            mark ->
-                                    mark.setChainStart(mark.getSequence() + 1)
-                                            .setGaps(mark.getGaps() + 1)
-                                            .setGapSecond(Instant.now().getEpochSecond()));
-            return timeline;
+            return null;
         }
-        if (!store.keyId().equals(before.getBase().getKeyId())
+        // An idle tenant would otherwise depend on one object for ever.
+        boolean single =
+                timeline.bases().size() == 1
+                        && Instant.now().minus(Schedule.BASE_AGE_MAX).getEpochSecond()
+                                > before.getBase().getSecond();
+        if ((single || !store.keyId().equals(before.getBase().getKeyId()))
                 && before.getRequestedBase() <= before.getBase().getSequence()) {
             var _ = Marks.change(tenant, mark -> mark.setRequestedBase(mark.getSequence() + 1));
         }
-        return timeline;
+        return id;
     }
 
+    /// Returns whether the newest base and the segments after it are there in their full size.
     private static boolean reaches(Timeline timeline, BackupMark mark) {
-        return timeline.restorable().stream()
-                .anyMatch(name -> name.sequence() >= mark.getSequence());
+        BackupMark.Base base = mark.getBase();
+        long baseBytes =
+                base.getKeyId().isEmpty()
+                        ? base.getBytes()
+                        : EncryptedStore.storedBytesMin(base.getBytes());
+        List<ObjectName.Segment> later =
+                timeline.segments().stream()
+                        .filter(name -> name.sequence() > base.getSequence())
+                        .toList();
+        return timeline.bytes(Timeline.only(ObjectName.Base.class, timeline.at(base.getSequence())))
+                        >= baseBytes
+                && timeline.bytes(later) >= mark.getBytesSinceBase()
+                && timeline.restorable().stream()
+                        .anyMatch(name -> name.sequence() >= mark.getSequence());
+    }
+
+    private void countGap(TimelineId id, BackupMark before)
+            throws IOException, InterruptedException {
+        requireWritable();
+        if (reaches(Timeline.listUsable(store, id, before.getBase().getSequence()), before)) {
+            return;
+        }
+        LOG.warn(
+                "timeline {} lacks objects that were written to it, or they are cut short or archived: a new base follows",
+                id);
+        var _ =
+                Marks.change(
+                        tenant,
+                        mark ->
+                                HostedTenant.isRestorable(mark)
+                                                && mark.getBase().equals(before.getBase())
+                                        ? mark.setChainStart(mark.getSequence() + 1)
+                                                .setGaps(mark.getGaps() + 1)
+                                                .setGapSecond(Instant.now().getEpochSecond())
+                                        : mark);
     }
 
     /// Checks that an upload can begin, before an empty listing is believed. A share that is not
     /// mounted lists as empty too.
-    static void requireWritable(ObjectStore store, HostedTenant tenant) throws IOException {
+    void requireWritable() throws IOException {
         store.create(tenant.tenant().name() + "/probe-" + UUID.randomUUID()).close();
     }
 
-    /// Returns whether another cluster, or this one before its disks were put back, has written more
-    /// than the one segment that may be stored but not marked.
-    private static boolean isAhead(Timeline timeline, BackupMarkOrBuilder mark) {
-        return timeline.id().id().equals(mark.getTimeline())
-                && !timeline.objects().isEmpty()
-                && timeline.objects().last().sequence() > mark.getSequence() + 1;
-    }
-
-    /// Returns whether that one segment has changes that this cluster has not made. A standby may
-    /// have taken them, and must not continue with this cluster's. A node reads no backups, so the
-    /// name decides: the tenant must have reached the segment's revision before the segment's time.
-    private static boolean isNextSegmentForeign(
-            HostedTenant tenant, Timeline timeline, BackupMark mark) throws InterruptedException {
-        Collection<ObjectName> unmarked = timeline.at(mark.getSequence() + 1);
-        if (!mark.getHeld() || unmarked.isEmpty()) {
+    /// Leaves a timeline to which another cluster has written, or this one before its disks were put
+    /// back. A standby may have taken those changes, and must not continue with this cluster's.
+    private boolean leaveIfForeign(Timeline timeline, BackupMark before)
+            throws InterruptedException {
+        if (timeline.objects().isEmpty()
+                || timeline.objects().last().sequence() <= before.getSequence()) {
             return false;
         }
         // After this, the node has applied all that another leader can have put into a segment.
         var _ = Marks.change(tenant, same -> same);
-        try (TenantView view = TenantView.of(tenant);
-                TimeMarks times = new TimeMarks(view.view().stored(), view.state().id())) {
-            for (ObjectName name : unmarked) {
-                TimeMark made = times.of(name.revision());
-                if (name.revision() > view.state().revision()
-                        || (made != null && made.getSecond() >= name.second())) {
-                    return true;
-                }
+        BackupMark now;
+        try (TenantView view = TenantView.of(tenant)) {
+            now = view.state().backup();
+            if (!view.timeline().equals(timeline.id()) || !isAhead(timeline, view)) {
+                return false;
             }
-            return false;
         }
-    }
-
-    /// Lets the backup begin a new timeline, if the reason still holds for the latest mark.
-    private static void leave(
-            HostedTenant tenant, Timeline timeline, Predicate<BackupMarkOrBuilder> reason)
-            throws InterruptedException {
         LOG.warn(
                 "timeline {} has segments that this cluster does not know: its data may be an old copy. The backup continues in a new timeline",
                 timeline.id());
-        var _ = Marks.change(tenant, mark -> reason.test(mark) ? withoutTimeline(mark) : null);
+        leave(now);
+        return true;
+    }
+
+    /// Returns whether a timeline has more after the mark than this cluster's attempts at one segment.
+    static boolean isAhead(Timeline timeline, TenantView view) {
+        BackupMark mark = view.state().backup();
+        long next = mark.getSequence() + 1;
+        return (!timeline.objects().isEmpty() && timeline.objects().last().sequence() > next)
+                || (mark.getHeld()
+                        && timeline.at(next).stream()
+                                .anyMatch(name -> SegmentNames.isForeign(name, view)));
+    }
+
+    /// Lets the backup begin a new timeline, unless the mark has moved.
+    void leave(BackupMark known) throws InterruptedException {
+        var _ =
+                Marks.change(
+                        tenant,
+                        mark -> Marks.haveSameEnd(mark, known) ? withoutTimeline(mark) : null);
     }
 
     private static BackupMark.Builder withoutTimeline(BackupMark.Builder mark) {
@@ -161,6 +167,63 @@ final class Upkeep {
                 .setServedRequests(mark.getServedRequests())
                 .setGaps(mark.getGaps())
                 .setGapSecond(mark.getGapSecond())
-                .addAllSetbacks(mark.getSetbacksList());
+                .addAllSetbacks(mark.getSetbacksList())
+                .setSource(
+                        BackupMark.Source.newBuilder()
+                                .setTimeline(mark.getTimeline())
+                                .setKeyId(mark.getBase().getKeyId()));
+    }
+
+    /// Records this life as the timeline's writer, and reports a timeline that competes with it. Such a
+    /// timeline comes from a version that knows no owners, or from a copy of this cluster's disks.
+    void checkOtherTimelines(Ownership ownership) throws IOException, InterruptedException {
+        BackupMark before = tenant.state().backup();
+        String life = ownership.life();
+        if (before.getTimeline().isEmpty() || life.isEmpty()) {
+            return;
+        }
+        TimelineId own = Marks.timeline(tenant, before);
+        TenantFolder folder = TenantFolder.list(store, own.tenant());
+        if (!folder.timelines().contains(own)) {
+            return;
+        }
+        folder.addLife(store, own, life);
+        if (!life.equals(before.getLife())) {
+            ownership.withdraw(before.getLife());
+        }
+        String conflict = conflict(folder, own, ownership.owners().besides(life));
+        if (life.equals(before.getLife()) && conflict.equals(before.getConflict())) {
+            return;
+        }
+        if (!conflict.isEmpty()) {
+            LOG.error("tenant {}: {}", own.tenant(), conflict);
+        }
+        // The requested segment shows a restore that this timeline is alive, even if it is idle.
+        int requests = conflict.isEmpty() ? 0 : 1;
+        var _ =
+                Marks.change(
+                        tenant,
+                        mark ->
+                                mark.getTimeline().equals(own.id())
+                                        ? mark.setLife(life)
+                                                .setConflict(conflict)
+                                                .setRequests(mark.getRequests() + requests)
+                                        : null);
+    }
+
+    private String conflict(TenantFolder folder, TimelineId own, Set<String> displaced)
+            throws IOException {
+        for (TimelineId other : folder.timelines()) {
+            boolean later = other.ordinal() >= own.ordinal();
+            OptionalLong end = later ? OptionalLong.empty() : folder.end(other, own);
+            if (!other.equals(own)
+                    && !folder.isOnlyOf(displaced, other)
+                    && (later || end.isPresent())
+                    && Timeline.last(store, other, end) != null) {
+                return "another cluster has written the timeline %s beside this one, so a restore cannot choose. If this is the cluster to keep, stop the other one and run `lattice backup now --take-over`"
+                        .formatted(other.id());
+            }
+        }
+        return "";
     }
 }

@@ -174,7 +174,7 @@ public final class Undo {
         String tenant = live.getTenant();
         try (Archive archive = backup.open()) {
             List<Timeline> listed = archive.timelines(archive.onlyTenant(tenant), timeline);
-            Restore restore = archive.planAmong(tenant, listed, target);
+            Restore restore = archive.plan(listed.getFirst(), target);
             long revision = restore.revision();
             boolean own = timeline.equals(live.getTimeline());
             if (target instanceof RestoreTarget.Time(long second)

@@ -10,6 +10,7 @@ import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Provenance;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
@@ -90,7 +91,7 @@ final class RecordedBackup implements AutoCloseable {
                             archive.store(),
                             TIMELINE,
                             name,
-                            "g1",
+                            new Provenance("g1", "", ""),
                             link,
                             setbacks,
                             sink -> {
@@ -111,7 +112,7 @@ final class RecordedBackup implements AutoCloseable {
                     archive.store(),
                     TIMELINE,
                     name,
-                    "g1",
+                    new Provenance("g1", "", ""),
                     link,
                     new KeyspaceSnapshot(view, KEYSPACE, "3.7.0", () -> {}));
         }

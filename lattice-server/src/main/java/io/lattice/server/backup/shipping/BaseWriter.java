@@ -8,91 +8,90 @@ import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
-import io.lattice.statemachine.raft.OnDemandThread;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Writes bases and prunes, for one tenant at a time, so that neither delays the segments. Only the
-/// thread that writes segments starts work here.
-final class BaseThread implements AutoCloseable {
+/// Writes bases on threads of their own, so that they do not delay the segments. Thread-safe.
+final class BaseWriter implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(BaseThread.class);
+    private static final Logger LOG = LoggerFactory.getLogger(BaseWriter.class);
 
     /// The pause after a failed base, as a multiple of the time that the attempt took.
     private static final int PAUSE_FACTOR = 4;
 
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(5);
 
-    private final ExecutorService thread = OnDemandThread.named("lattice-backup-base");
+    private static final int PARALLEL_MAX = 32;
+
+    private final Workers workers = new Workers("lattice-backup-base", PARALLEL_MAX);
     private final GuardedCalls calls;
 
     /// When each tenant whose last base failed may have another attempt.
     private final Map<String, Long> retryNanos = new ConcurrentHashMap<>();
 
-    private Future<?> running = CompletableFuture.completedFuture(0);
-
-    BaseThread(Destination destination) {
-        this.calls = new GuardedCalls(destination, "lattice-backup-base-io");
+    BaseWriter(Destination destination) {
+        this.calls = new GuardedCalls(destination, "lattice-backup-base-io", 1);
     }
 
     /// Returns whether a base of the tenant can start at once.
     boolean isFreeFor(HostedTenant tenant) {
         Long retry = retryNanos.get(tenant.tenant().name());
-        return running.isDone() && (retry == null || System.nanoTime() - retry >= 0);
+        return workers.hasPlaceFor(tenant.tenant().name())
+                && (retry == null || System.nanoTime() - retry >= 0);
+    }
+
+    /// Takes the place for a base if it is free. The caller must then start the base or release it.
+    boolean reserve(HostedTenant tenant) throws InterruptedException {
+        return isFreeFor(tenant) && workers.reserve(tenant.tenant().name(), Duration.ZERO);
+    }
+
+    void release(HostedTenant tenant) {
+        workers.release(tenant.tenant().name());
     }
 
     /// Starts to write a base, and closes the view when that has ended.
     ///
     /// @param segment the mark of the segment that was written from the same view
-    void startBase(TenantView view, BackupMark segment) {
-        try {
-            running = thread.submit(() -> attempt(view, segment));
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the node stops", e);
+    void startBase(TenantView view, BackupMark segment, String life) {
+        if (!workers.start(view.tenant().tenant().name(), () -> attempt(view, segment, life))) {
             view.close();
         }
     }
 
-    private void attempt(TenantView view, BackupMark segment) {
+    private void attempt(TenantView view, BackupMark segment, String life)
+            throws InterruptedException {
         HostedTenant tenant = view.tenant();
         String name = tenant.tenant().name();
         long began = System.nanoTime();
         try {
-            try {
-                record(tenant, segment, write(view, segment));
-                retryNanos.remove(name);
-            } catch (CancellationException e) {
-                throw e;
-            } catch (IOException | RuntimeException e) {
-                long now = System.nanoTime();
-                retryNanos.put(name, now + Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (now - began)));
-                String text = Marks.describe(e);
-                LOG.warn("a base of tenant {} was not written, and is tried again: {}", name, text);
-                LOG.debug("the cause", e);
-                var _ =
-                        Marks.change(
-                                tenant,
-                                mark ->
-                                        mark.setBaseFailure(text)
-                                                .setFailedRequests(segment.getServedRequests()));
-            }
-        } catch (CancellationException | InterruptedException e) {
-            LOG.debug("a base of tenant {} was interrupted", name, e);
+            record(tenant, segment, write(view, segment, life));
+            retryNanos.remove(name);
+        } catch (CancellationException e) {
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            long now = System.nanoTime();
+            retryNanos.put(name, now + Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (now - began)));
+            String text = Marks.describe(e);
+            LOG.warn("a base of tenant {} was not written, and is tried again: {}", name, text);
+            LOG.debug("the cause", e);
+            var _ =
+                    Marks.change(
+                            tenant,
+                            mark ->
+                                    mark.setBaseFailure(text)
+                                            .setFailedRequests(segment.getServedRequests()));
         }
     }
 
-    private BackupMark.Base write(TenantView view, BackupMark segment) throws IOException {
+    private BackupMark.Base write(TenantView view, BackupMark segment, String life)
+            throws IOException {
         try (view) {
             ObjectStore store = calls.store(view::check);
             ObjectName.Base name =
@@ -107,7 +106,7 @@ final class BaseThread implements AutoCloseable {
                             store,
                             view.timeline(),
                             name,
-                            view.tenant().tenant().group(),
+                            view.provenance(life),
                             new Link(segment.getName(), segment.getHash()),
                             new KeyspaceSnapshot(
                                     view.view(),
@@ -144,38 +143,10 @@ final class BaseThread implements AutoCloseable {
                                         : null);
     }
 
-    /// Starts to check and prune a tenant's objects, and returns whether the thread was free.
-    boolean startUpkeep(HostedTenant tenant, Duration retention) {
-        if (!running.isDone()) {
-            return false;
-        }
-        try {
-            running = thread.submit(() -> upkeep(tenant, retention));
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the node stops", e);
-        }
-        return true;
-    }
-
-    private void upkeep(HostedTenant tenant, Duration retention) {
-        try {
-            Upkeep.checkAndPrune(calls.store(() -> {}), tenant, retention);
-        } catch (CancellationException | InterruptedException e) {
-            LOG.debug("the upkeep of tenant {} was interrupted", tenant.tenant().name(), e);
-        } catch (IOException | RuntimeException e) {
-            LOG.warn(
-                    "the backup of tenant {} was not pruned: {}",
-                    tenant.tenant().name(),
-                    Marks.describe(e));
-            LOG.debug("the cause", e);
-        }
-    }
-
-    /// Interrupts the work in flight. A base that has not started yet runs here, fails at its first
-    /// call, and so closes its view.
+    /// Interrupts the bases in flight.
     @Override
     public void close() {
         calls.close();
-        thread.shutdownNow().forEach(Runnable::run);
+        workers.close();
     }
 }

@@ -1,0 +1,18 @@
+package io.lattice.server.backup.restore;
+
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// What an operator has decided about a backup with competing timelines, or with a reused name.
+///
+/// @param life the life whose data is wanted, [#UNKNOWN], or null for the location's owner
+/// @param skipped the ids of timelines to disregard
+/// @param formerOwner whether a tenant may receive the data of an earlier tenant of its name
+public record Selection(@Nullable String life, Set<String> skipped, boolean formerOwner) {
+
+    /// Leaves everything to the backup.
+    public static final Selection NONE = new Selection(null, Set.of(), false);
+
+    /// Stands for the life of the timelines that name none.
+    public static final String UNKNOWN = "unknown";
+}

@@ -1,0 +1,124 @@
+package io.lattice.server.backup.shipping;
+
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.keyring.MissingKeyException;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Task;
+import io.lattice.statemachine.keyspace.Keyspace;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// What the tenants on this node show about their cluster's relation to a location.
+record Descent(ObjectStore store, List<HostedTenant> tenants) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Descent.class);
+
+    /// How many tenants are looked up in the location. They are the ones that have changed last.
+    private static final int SAMPLE_MAX = 32;
+
+    /// Returns the marks of tenants whose own timelines are in the location.
+    List<BackupMark> continued() throws IOException {
+        return stored(Descent::own).stream().map(tenant -> tenant.state().backup()).toList();
+    }
+
+    /// Returns whether a tenant was restored, forced or promoted from a timeline in the location.
+    boolean isRestored() throws IOException {
+        return !stored(Descent::source).isEmpty();
+    }
+
+    /// Returns whether the backup has grown since the restore. This also reveals an original that is
+    /// stopped now, or whose version denies no claims.
+    boolean hasOriginalGoneOn() throws IOException {
+        return Task.map(
+                        sample(Descent::source),
+                        tenant -> {
+                            long end = tenant.state().backup().getSource().getSequence();
+                            return end > 0
+                                    && Timeline.last(store, source(tenant), OptionalLong.of(end))
+                                            != null;
+                        })
+                .contains(true);
+    }
+
+    /// Returns the key of a location that has no recorded settings, or an empty string.
+    String keyId() throws IOException {
+        for (BackupMark mark : continued()) {
+            if (mark.hasBase()) {
+                return mark.getBase().getKeyId();
+            }
+        }
+        List<HostedTenant> restored = stored(Descent::source);
+        if (restored.isEmpty()) {
+            return "";
+        }
+        BackupMark mark = restored.getFirst().state().backup();
+        return mark.hasSource()
+                ? mark.getSource().getKeyId()
+                : missingKey(source(restored.getFirst()));
+    }
+
+    /// Returns the key that this node lacks for a timeline's last object. An import records no key.
+    private String missingKey(TimelineId timeline) throws IOException {
+        ObjectName last = Timeline.last(store, timeline, OptionalLong.empty());
+        try {
+            if (last != null) {
+                store.open(timeline.path(last)).close();
+            }
+        } catch (MissingKeyException e) {
+            return e.keyId();
+        } catch (IOException e) {
+            LOG.warn("this node cannot tell whether {} is encrypted: {}", timeline, e.getMessage());
+        }
+        return "";
+    }
+
+    private List<HostedTenant> sample(Function<HostedTenant, TimelineId> timeline) {
+        return tenants.stream()
+                .filter(tenant -> !timeline.apply(tenant).id().isEmpty())
+                .map(tenant -> Map.entry(tenant, -tenant.state().markedSecond()))
+                .sorted(Map.Entry.comparingByValue())
+                .limit(SAMPLE_MAX)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private List<HostedTenant> stored(Function<HostedTenant, TimelineId> timeline)
+            throws IOException {
+        List<HostedTenant> sample = sample(timeline);
+        Set<TimelineId> stored = new HashSet<>();
+        Task.map(sample, tenant -> Catalog.timelineIds(store, tenant.tenant().name()))
+                .forEach(stored::addAll);
+        return sample.stream().filter(tenant -> stored.contains(timeline.apply(tenant))).toList();
+    }
+
+    private static TimelineId own(HostedTenant tenant) {
+        return Marks.timeline(tenant, tenant.state().backup());
+    }
+
+    /// Returns the timeline of the same name from which a tenant has its data. The id is empty if there
+    /// is none, or if the tenant has begun its own.
+    private static TimelineId source(HostedTenant tenant) {
+        Keyspace state = tenant.state();
+        String name = tenant.tenant().name();
+        TimelineId imported = TimelineId.importedBy(state.residence());
+        boolean promoted =
+                state.isServing()
+                        && state.backup().getTimeline().isEmpty()
+                        && !state.backup().hasSource();
+        return promoted && imported != null && imported.tenant().equals(name)
+                ? imported
+                : new TimelineId(name, state.backup().getSource().getTimeline());
+    }
+}
