@@ -123,9 +123,9 @@ class ManifestChangesTest {
         assertThat(Documents.problems(files.alone()))
                 .contains(
                         "a.json: groups.g1.replica: found a field that does not exist; allowed"
-                                + " replicas, durability",
+                                + " replicas, durability, id",
                         "a.json: tenant: found a member that does not exist; allowed groups,"
-                                + " tenants, nodes",
+                                + " tenants, nodes, access",
                         "a.json: tenants: found 1; allowed an object",
                         "b.json: groups.g1: found the document twice; allowed each document once",
                         "b.json: groups.g1: found the member twice; allowed each member once")

@@ -281,6 +281,30 @@ class EtcdCommandLineTest {
     }
 
     @Test
+    void latticesVariablesCloseTheCluster() throws OptionException, IOException {
+        TlsFiles tls = certificates();
+        List<String> options =
+                List.of(
+                        "--listen-client-urls=https://127.0.0.1:2379",
+                        "--advertise-client-urls=https://127.0.0.1:2379",
+                        "--cert-file=" + tls.chain(),
+                        "--key-file=" + tls.key(),
+                        "--trusted-ca-file=" + tls.ca(),
+                        "--client-cert-auth");
+        Map<String, String> variables =
+                Map.of(
+                        "LATTICE_ADMIN_IDENTITIES",
+                        "operator",
+                        "LATTICE_TENANTS_DEFAULT_TENANT_OPEN",
+                        "false");
+
+        var start = (EtcdCommandLine.Start) EtcdCommandLine.read(options, variables, directory);
+
+        assertThat(start.config().admin().identities()).containsExactly("operator");
+        assertThat(start.config().tenants().defaultTenantOpen()).isFalse();
+    }
+
+    @Test
     void theVariableForTheVersionSetsNothing() throws OptionException {
         EtcdCommandLine read =
                 EtcdCommandLine.read(List.of(), Map.of("ETCD_VERSION", "v3.5.9"), directory);
