@@ -54,7 +54,7 @@ class SeaweedContractTest extends BucketContract {
             // The server refuses these before their bodies.
             for (int size : List.of(100_000, PART_BYTES)) {
                 assertThatThrownBy(() -> write(wrong, "object", random(size)))
-                        .hasMessageEndingWith("wrong or lack a permission (HTTP 403)");
+                        .hasMessageEndingWith("the secret key is wrong (SignatureDoesNotMatch)");
             }
         }
     }

@@ -207,6 +207,12 @@ public final class HistoryWriter {
     /// @param droppedUpTo see [ReadView#droppedUpTo]; the store itself removes the freed history
     ///     between this revision and the compact revision
     public void finish(Keyspace counters, long droppedUpTo) {
+        finishUnflushed(counters, droppedUpTo);
+        store.flush();
+    }
+
+    /// Does what [#finish] does, but leaves the flush to a caller that writes many keyspaces.
+    public void finishUnflushed(Keyspace counters, long droppedUpTo) {
         endBatch();
         StoreMetadata.writeFormat(
                 buffer,
@@ -221,6 +227,5 @@ public final class HistoryWriter {
         }
         buffer.put(Family.META, KeyCodec.appliedPosition(), new byte[2 * Long.BYTES]);
         store.write(buffer);
-        store.flush();
     }
 }

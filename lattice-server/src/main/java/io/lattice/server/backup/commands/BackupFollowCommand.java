@@ -11,7 +11,6 @@ import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -104,10 +103,8 @@ final class BackupFollowCommand implements Callable<Integer> {
                 return ExitCode.OK;
             }
             // The standby repeats its own polls, and must notice a promotion during an outage.
-            try (Archive polled =
-                    source.open(environment, Duration.ZERO).with(options.selection())) {
-                new Standby(polled, importer, timelineId != null, out).follow();
-            }
+            source.stopRetrying();
+            standby.follow();
             out.printf(
                     "lattice: tenant %s has been promoted, and follows the backup no longer%n",
                     importer.tenant());

@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
 /// configuration file, if one is named.
 final class BackupSource {
 
-    private static final Duration RETRY_TIME = Duration.ofMinutes(5);
+    private volatile Duration retryTime = Duration.ofMinutes(5);
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec = CommandSpec.create();
@@ -143,13 +143,8 @@ final class BackupSource {
 
     /// Opens the backup. Its requests outlast an outage of five minutes.
     Archive open(Map<String, String> environment) throws IOException {
-        return open(environment, RETRY_TIME);
-    }
-
-    /// Opens the backup with another limit on the retries of a request.
-    Archive open(Map<String, String> environment, Duration retryTime) throws IOException {
         KeyringSource keyring = keyring(environment);
-        Archive stored = openStored(environment, retryTime);
+        Archive stored = openStored(environment);
         return new Archive(
                 stored.location(),
                 EncryptedStore.over(stored.store(), keyring, allowsPlain),
@@ -158,20 +153,20 @@ final class BackupSource {
 
     /// Opens the backup so that its objects are read as they are stored, without decryption.
     Archive openStored(Map<String, String> environment) throws IOException {
-        return openStored(environment, RETRY_TIME);
-    }
-
-    private Archive openStored(Map<String, String> environment, Duration retryTime)
-            throws IOException {
         BackupConfig defaults = configured(environment);
         Location location = location(defaults);
         ObjectStore plain =
                 location.open(
                         s3(defaults == null ? S3Options.NONE : defaults.s3()),
                         environment,
-                        retryTime,
+                        () -> retryTime,
                         text -> spec.commandLine().getErr().println("lattice: warning: " + text));
         return new Archive(location, plain, workDirectory(environment));
+    }
+
+    /// Makes further requests fail without waiting for the end of an outage.
+    void stopRetrying() {
+        retryTime = Duration.ZERO;
     }
 
     private Location location(@Nullable BackupConfig defaults) {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +73,11 @@ public sealed interface Location {
     ///
     /// @param environment the variables from which a bucket's region and credentials may come
     default ObjectStore open(S3Options s3, Map<String, String> environment) throws IOException {
-        return open(s3, environment, Duration.ZERO, LoggerFactory.getLogger(Location.class)::warn);
+        return open(
+                s3,
+                environment,
+                () -> Duration.ZERO,
+                LoggerFactory.getLogger(Location.class)::warn);
     }
 
     /// Opens a store that outlasts an outage of its bucket. A wrong endpoint, bucket or credential
@@ -83,7 +88,7 @@ public sealed interface Location {
     default ObjectStore open(
             S3Options s3,
             Map<String, String> environment,
-            Duration retryTime,
+            Supplier<Duration> retryTime,
             Consumer<String> warnings)
             throws IOException {
         return switch (this) {

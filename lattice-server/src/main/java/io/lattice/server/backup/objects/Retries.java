@@ -6,6 +6,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Decides whether a request to a bucket is made again after the SDK's own quick attempts have
 /// failed. A server that has never responded is not waited for, because its address is probably
@@ -16,7 +17,7 @@ final class Retries {
     private static final long PAUSE_MS_MAX = 5_000;
     private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final Duration timeMax;
+    private final Supplier<Duration> timeMax;
     private final Consumer<String> warnings;
     private final AtomicLong warnedNanos = new AtomicLong(System.nanoTime() - WARNING_NANOS);
     private volatile boolean reached;
@@ -24,14 +25,15 @@ final class Retries {
     /// Creates the policy.
     ///
     /// @param timeMax how long after its first failure a request may be made again
-    Retries(Duration timeMax, Consumer<String> warnings) {
+    Retries(Supplier<Duration> timeMax, Consumer<String> warnings) {
         this.timeMax = timeMax;
         this.warnings = warnings;
     }
 
     /// Returns a policy that waits for at least a given time.
     Retries atLeast(Duration time) {
-        Retries longer = new Retries(time.compareTo(timeMax) > 0 ? time : timeMax, warnings);
+        Retries longer =
+                new Retries(time.compareTo(timeMax.get()) > 0 ? () -> time : timeMax, warnings);
         longer.reached = reached;
         return longer;
     }
@@ -59,7 +61,7 @@ final class Retries {
                 firstFailureNanos = now;
             }
             if (Thread.currentThread().isInterrupted()
-                    || now - firstFailureNanos >= timeMax.toNanos()
+                    || now - firstFailureNanos >= timeMax.get().toNanos()
                     || !S3Failures.isTransient(failure, reached)) {
                 throw failure;
             }
@@ -70,7 +72,9 @@ final class Retries {
                         "%s; trying again for up to %d s"
                                 .formatted(
                                         failure.getMessage(),
-                                        timeMax.minusNanos(now - firstFailureNanos).toSeconds()));
+                                        timeMax.get()
+                                                .minusNanos(now - firstFailureNanos)
+                                                .toSeconds()));
             }
             pauseMs = Math.clamp(2 * pauseMs, PAUSE_MS_MIN, PAUSE_MS_MAX);
             try {

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -46,7 +47,7 @@ final class S3Store implements ObjectStore {
             S3Client client,
             Location.Bucket bucket,
             S3Options options,
-            Duration retryTime,
+            Supplier<Duration> retryTime,
             Consumer<String> warnings) {
         this.client = client;
         this.bucket = bucket;
@@ -60,7 +61,7 @@ final class S3Store implements ObjectStore {
             Location.Bucket bucket,
             S3Options options,
             Map<String, String> environment,
-            Duration retryTime,
+            Supplier<Duration> retryTime,
             Consumer<String> warnings)
             throws IOException {
         try {

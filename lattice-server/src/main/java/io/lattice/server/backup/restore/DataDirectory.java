@@ -133,6 +133,7 @@ public final class DataDirectory {
                                     .getBytes(StandardCharsets.UTF_8));
                 }
             }
+            database.flush();
         }
         return HexFormat.of().formatHex(origin.digest());
     }

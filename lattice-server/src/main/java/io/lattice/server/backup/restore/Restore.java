@@ -189,11 +189,14 @@ public final class Restore {
     Result into(RocksStore database, Path snapshot, long readable, long bump, Progress progress)
             throws IOException {
         try (Prefetch objects = new Prefetch(store, objects(readable))) {
-            return into(database, objects, snapshot, readable, bump, progress);
+            Result result = into(database, objects, snapshot, readable, bump, progress);
+            database.flush();
+            return result;
         }
     }
 
-    /// Adds the tenant to a store, with downloads that it shares with other restores.
+    /// Adds the tenant to a store, with downloads that it shares with other restores. The caller
+    /// flushes the store.
     Result into(
             RocksStore database,
             Prefetch objects,
@@ -240,7 +243,7 @@ public final class Restore {
                         .withBackup(mark());
         // Compacted history would count against the tenant's quota when the node starts.
         writer.compact(state.compactRevision(), loaded.droppedUpTo());
-        writer.finish(state, loaded.droppedUpTo());
+        writer.finishUnflushed(state, loaded.droppedUpTo());
         return new Result(
                 state,
                 String.join(

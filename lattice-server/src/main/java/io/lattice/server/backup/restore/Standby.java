@@ -8,6 +8,7 @@ import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
@@ -198,7 +199,7 @@ public final class Standby {
                         Chain.missingBefore(archive.store(), timeline, segments.getFirst()), null);
             }
             requireOneOwner(segments);
-            importAll(segments);
+            importAll(listed, segments);
         } catch (BadObjectException e) {
             throw stuck(String.valueOf(e.getMessage()), e);
         }
@@ -218,8 +219,11 @@ public final class Standby {
         }
     }
 
-    private void importAll(List<ObjectName.Segment> segments) throws IOException {
-        try (Scratch scratch = Scratch.in(archive.workDirectory())) {
+    private void importAll(Timeline listed, List<ObjectName.Segment> segments) throws IOException {
+        List<ObjectName.Segment> lacking =
+                segments.stream().filter(segment -> !segment.equals(imported)).toList();
+        try (Scratch scratch = Scratch.in(archive.workDirectory());
+                Prefetch objects = new Prefetch(archive.store(), listed, lacking)) {
             Path file = scratch.resolve("segment");
             Link link = null;
             for (ObjectName.Segment segment : segments) {
@@ -227,8 +231,11 @@ public final class Standby {
                     link = importedLink;
                     continue;
                 }
-                try (InputStream object = archive.store().open(timeline.path(segment))) {
+                try (InputStream object = objects.open(timeline.path(segment))) {
                     Files.copy(object, file, StandardCopyOption.REPLACE_EXISTING);
+                } catch (IOException e) {
+                    FileFailures.throwIfFull(e, "--work-dir", archive.workDirectory());
+                    throw e;
                 }
                 // An import cannot be taken back, so the segment is verified first.
                 link = Segments.read(Files.newInputStream(file), timeline, segment, link, _ -> {});

@@ -206,6 +206,6 @@ class S3TransferTest {
         S3Options options =
                 new S3Options(endpoint, null, null, null, null, false, "aws:kms", "alias/a");
         return new Location.Bucket("bucket", "prod")
-                .open(options, environment, retryTime, warnings::add);
+                .open(options, environment, () -> retryTime, warnings::add);
     }
 }
