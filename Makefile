@@ -62,6 +62,7 @@ bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the f
 	@scripts/bench/run $(ARGS)
 	@scripts/bench/fresh $(filter --quick,$(ARGS))
 	@scripts/bench/backup $(filter --quick,$(ARGS))
+	@scripts/bench/distant-backup $(filter --quick,$(ARGS))
 	@scripts/bench/inspection $(filter --quick,$(ARGS))
 
 clean: ## remove everything that builds have made; a cluster in .cluster stays
