@@ -54,6 +54,7 @@ import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
+import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
@@ -205,10 +206,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 observer,
                 () ->
                         isMissing(name)
-                                ? ImportState.newBuilder()
-                                        .setRevision(Revision.EMPTY)
-                                        .setEmpty(true)
-                                        .build()
+                                ? missingState(name)
                                 : passOn(name, GroupsGrpc.getDescribeImportMethod(), request));
     }
 
@@ -223,6 +221,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                     }
                     return passOn(name, GroupsGrpc.getImportHistoryMethod(), request);
                 });
+    }
+
+    /// Describes a tenant that its group lacks. The id lets a restore recognize the tenant's own backup.
+    private ImportState missingState(String tenant) {
+        String id = parts.directory().named(tenant).route().tenantId();
+        return ImportState.newBuilder()
+                .setResidence(Residence.newBuilder().setTenantId(id))
+                .setRevision(Revision.EMPTY)
+                .setEmpty(true)
+                .build();
     }
 
     private boolean isMissing(String tenant) throws InterruptedException {
