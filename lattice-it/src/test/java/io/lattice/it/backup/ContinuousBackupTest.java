@@ -21,14 +21,17 @@ import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.store.BackupMark;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -158,6 +161,16 @@ class ContinuousBackupTest {
         assertThat(node.get("default", "k")).isEqualTo("kept");
         assertThat(lattice("backup", "list", "--from", folder).orThrow().out())
                 .contains("tenant acme was erased at");
+        assertThat(
+                        node.run(
+                                        "backup",
+                                        "restore",
+                                        "--from",
+                                        folder,
+                                        "--tenant=acme",
+                                        "--into=acme")
+                                .err())
+                .contains("was erased at", "--former-owner");
         node.run("backup", "restore", "--from", folder, "--tenant=acme", "--into=copy").orThrow();
         assertThat(node.get("copy", "k")).isEqualTo("of the first owner");
         node.run("tenant", "create", "young").orThrow();
@@ -174,7 +187,7 @@ class ContinuousBackupTest {
                                         "--data-dir",
                                         CLUSTERS.directory("too-early"))
                                 .err())
-                .contains("add --skip-tenant young", "Check that the restored data belongs to");
+                .contains("add --skip-tenant young");
         restoreAll(node.cluster(), folder, "--at", before.toString(), "--skip-tenant=young");
 
         assertThat(node.get("acme", "k")).isEqualTo("of the first owner");
@@ -523,5 +536,81 @@ class ContinuousBackupTest {
                 .contains("clock had jumped");
         assertThat(node.run("undo", "--to", "30m ago", "--dry-run").orThrow().out())
                 .contains("return to revision 5 ", "again with --to-revision 5");
+    }
+
+    @Test
+    @Tag("faults")
+    void aCleanStopSavesTheLastWritesWithAndWithoutAMajority() {
+        Path folder = CLUSTERS.directory("stopped-backup");
+        GrownCluster grown =
+                GrownCluster.start(
+                        CLUSTERS,
+                        "stopped",
+                        3,
+                        3,
+                        BackedUpNode.sections(folder, "").replace("\"1s\"", "\"30m\""));
+        TestCluster cluster = grown.cluster();
+        BackedUpNode node = new BackedUpNode(cluster);
+        grown.createGroup("g2", 0, 1, 2);
+        grown.createTenant("second", "g2");
+        node.put("default", "k", "saved");
+        node.put("second", "k", "saved");
+        node.run("backup", "now").orThrow();
+        String timeline = node.awaitSaved("second").getMark().getTimeline();
+
+        node.put("second", "k", "without a majority");
+        cluster.kill(1);
+        cluster.kill(2);
+        cluster.terminate(0);
+        assertThat(lattice("backup", "list", "--from", folder).orThrow().out())
+                .containsPattern(timeline + " +2-3 ");
+
+        cluster.startAll();
+        grown.awaitGroups();
+        node.run("backup", "now").orThrow();
+        node.put("default", "k", "last");
+        node.put("second", "k", "last");
+        IntStream.range(0, 3).forEach(index -> cluster.process(index).signal("TERM"));
+        IntStream.range(0, 3).forEach(index -> cluster.process(index).awaitExit(LIMIT));
+        assertThat(lattice("backup", "list", "--from", folder).orThrow().out())
+                .containsPattern(timeline + " +2-4 ")
+                .containsPattern("default +\\w+ +2-3 ");
+        lattice("backup", "verify", "--from", folder).orThrow();
+    }
+
+    @Test
+    @Tag("faults")
+    void aBaseThatIsCutShortIsReplaced() throws IOException {
+        Path folder = CLUSTERS.directory("cut-backup");
+        BackedUpNode node = start("cut", folder, "", 1);
+        node.put("default", "k", "v");
+        Path timeline =
+                folder.resolve("default")
+                        .resolve(node.awaitSaved("default").getMark().getTimeline());
+        try (DirectoryStream<Path> bases = Files.newDirectoryStream(timeline, "base-*")) {
+            for (Path base : bases) {
+                byte[] whole = Files.readAllBytes(base);
+                Files.write(base, Arrays.copyOf(whole, whole.length - 1));
+            }
+        }
+
+        node.run("backup", "now", "--tenant=default").orThrow();
+
+        assertThat(node.status("default").getMark().getGaps()).isOne();
+        output(folder, 2).orThrow();
+        awaitNextSecond();
+        assertThat(
+                        lattice(
+                                        "backup",
+                                        "restore",
+                                        "--from",
+                                        folder,
+                                        "--at",
+                                        awaitNextSecond(),
+                                        "--output",
+                                        CLUSTERS.directory("late.db"))
+                                .orThrow()
+                                .err())
+                .contains("before --at");
     }
 }

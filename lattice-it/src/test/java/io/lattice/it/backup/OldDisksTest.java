@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class OldDisksTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    private static final List<String> TENANTS = List.of("same", "other", "longer", "two");
+    private static final List<String> TENANTS = List.of("idle", "same", "other", "longer", "two");
 
     private static String sections(Path folder) {
         StringBuilder text =
@@ -42,7 +42,7 @@ class OldDisksTest {
     }
 
     @Test
-    void onlySegmentsWithTheNodesOwnHistoryStayInItsTimeline() throws IOException {
+    void aTimelineWithSegmentsThatTheDisksDoNotKnowIsLeft() throws IOException {
         Path folder = CLUSTERS.directory("backup");
         TestCluster cluster = CLUSTERS.plain("node", new LatticeKind(sections(folder)), 1);
         BackedUpNode node = new BackedUpNode(cluster);
@@ -50,6 +50,8 @@ class OldDisksTest {
         Path oldDisks = CLUSTERS.directory("old-disks");
         TENANTS.forEach(tenant -> node.put(tenant, "k", "first"));
         Map<String, String> timelines = timelines(node);
+        // The segment of "same" will fit by revision and by time, as if the clock were put back
+        // too.
         node.put("same", "k", "kept");
         cluster.kill(0);
         copy(disks, oldDisks);
@@ -78,7 +80,7 @@ class OldDisksTest {
         Map<String, String> now = timelines(node);
         assertThat(TENANTS)
                 .filteredOn(tenant -> now.get(tenant).equals(timelines.get(tenant)))
-                .containsExactly("same");
+                .containsExactly("idle");
         lattice("backup", "verify", "--from", folder).orThrow();
     }
 

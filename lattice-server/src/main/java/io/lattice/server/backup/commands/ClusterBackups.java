@@ -41,7 +41,10 @@ final class ClusterBackups implements AutoCloseable {
                 tenants.putIfAbsent(tenant.getTenant(), tenant);
                 hosts.putIfAbsent(tenant.getTenant(), client);
             }
-            all.setTarget(one.getTarget()).setSecond(one.getSecond()).clearElsewhere();
+            all.setTarget(one.getTarget())
+                    .setSecond(one.getSecond())
+                    .setClusterLife(one.getClusterLife())
+                    .clearElsewhere();
             one.getElsewhereList().stream()
                     .filter(name -> !tenants.containsKey(name))
                     .forEach(all::addElsewhere);

@@ -11,6 +11,8 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +21,9 @@ import picocli.CommandLine;
 class BackupPruneCommandTest {
     private static final TimelineId REPLACED = new TimelineId("acme", "0001ba9876543210");
     private static final TimelineId CURRENT = new TimelineId("acme", "0002456789abcdef");
+
+    private static final String LIFE = "a".repeat(16);
+    private static final String NONE = "0".repeat(16);
 
     @TempDir Path backup;
 
@@ -30,22 +35,53 @@ class BackupPruneCommandTest {
     }
 
     private void prune() {
+        var _ = prune(0, "--retention=7d");
+    }
+
+    private void note(String path) throws IOException {
+        Path file = backup.resolve(path + "-00000000");
+        Files.createDirectories(file.getParent());
+        Files.createFile(file);
+    }
+
+    private String prune(int expected, String... options) {
+        List<String> arguments = new ArrayList<>(List.of("--from", backup.toString(), "--yes"));
+        arguments.addAll(List.of(options));
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text, true);
         int status =
                 new CommandLine(new BackupPruneCommand(Map.of()))
                         .setOut(out)
                         .setErr(out)
-                        .execute("--from", backup.toString(), "--yes");
-        assertThat(status).as(text.toString()).isZero();
+                        .execute(arguments.toArray(String[]::new));
+        assertThat(status).as(text.toString()).isEqualTo(expected);
+        return text.toString();
+    }
+
+    @Test
+    void aTimelineWithoutALifeMayBeIdleAndTheRetentionIsNeverGuessed() throws IOException {
+        Path idle = base(REPLACED, 100);
+        base(CURRENT, 200);
+
+        assertThat(prune(1)).contains("--retention: found nothing");
+        assertThat(prune(0, "--retention=7d")).contains("--timeline " + REPLACED.id());
+
+        assertThat(idle).exists();
     }
 
     @Test
     void aTimelineThatEndedBeforeTheRetentionIsDeleted() throws IOException {
         Path replaced = base(REPLACED, 100);
         Path current = base(CURRENT, 200);
+        note("_owner/owner-1-%s-%s-began".formatted(LIFE, NONE));
+        note("_owner/settings-1-%s-7776000000-5000-%s".formatted(LIFE, NONE));
+        note("acme/life-%s-%s".formatted(REPLACED.id(), LIFE));
+        note("acme/life-%s-%s".formatted(CURRENT.id(), LIFE));
 
-        prune();
+        assertThat(prune(1, "--tenant=acme", "--timeline", CURRENT.id()))
+                .contains("the current timeline");
+        assertThat(prune(0))
+                .contains("retention is 90d", "can no longer be restored: revisions 2 to 2");
 
         assertThat(replaced).doesNotExist();
         assertThat(current).exists();

@@ -1,0 +1,223 @@
+package io.lattice.it.backup;
+
+import static io.lattice.it.backup.BackedUpNode.LIMIT;
+import static io.lattice.it.backup.BackedUpNode.lattice;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Several clusters have the same `backup.to`, and a name has several owners.
+@Tag("faults")
+class OwnershipTest {
+
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    private static BackedUpNode start(String name, String sections) {
+        return new BackedUpNode(CLUSTERS.plain(name, new LatticeKind(sections), 1));
+    }
+
+    /// Restores a cluster that has the backup's folder as its own location, and does not start it.
+    private static BackedUpNode restore(String name, Path folder, String... options) {
+        TestCluster cluster =
+                CLUSTERS.prepare(
+                        TestCluster.Plan.plain(
+                                new LatticeKind(BackedUpNode.sections(folder, "")),
+                                1,
+                                CLUSTERS.directory(name)));
+        List<String> command =
+                BackedUpNode.commandLine(
+                        "backup",
+                        "restore",
+                        "--from",
+                        folder,
+                        "--data-dir",
+                        cluster.node(0).directory().resolve("data"));
+        command.addAll(List.of(options));
+        Command.run(LIMIT, command).orThrow();
+        return new BackedUpNode(cluster);
+    }
+
+    private static Command.Result newest(Path folder) {
+        return lattice(
+                "backup",
+                "restore",
+                "--from",
+                folder,
+                "--data-dir",
+                CLUSTERS.directory("newest-" + UUID.randomUUID()));
+    }
+
+    private static List<Path> tenantFiles(Path folder) throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.filter(file -> !file.startsWith(folder.resolve("_owner")))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    @Test
+    void neitherACopyNorAnEmptyClusterWritesUnasked() throws IOException {
+        Path folder = CLUSTERS.directory("copied-backup");
+        // The default interval gives an overloaded owner the most time to deny a claim.
+        BackedUpNode original =
+                start("copied", BackedUpNode.sections(folder, "").replace("\"1s\"", "\"10s\""));
+        original.put("acme", "k", "saved");
+        original.awaitSaved("acme");
+        List<Path> before = tenantFiles(folder);
+
+        BackedUpNode drill = restore("copy", folder);
+        drill.cluster().startAll();
+        assertThat(drill.run("backup", "now").err()).contains("was still running", "--take-over");
+        original.cluster().killAll();
+        drill.run("tenant", "suspend", "acme").orThrow();
+        drill.run("tenant", "erase", "acme", "--yes").orThrow();
+        assertThat(drill.run("backup", "now").err()).contains("was still running");
+        drill.cluster().killAll();
+        BackedUpNode empty = start("empty", BackedUpNode.sections(folder, ""));
+        empty.put("acme", "k", "one");
+        empty.put("acme", "k", "two");
+        assertThat(empty.run("backup", "now").err()).contains("was not restored from it");
+        assertThat(tenantFiles(folder)).isEqualTo(before);
+
+        empty.run("backup", "now", "--take-over").orThrow();
+        empty.cluster().killAll();
+        original.cluster().startAll();
+        assertThat(original.run("backup", "now").err()).contains("an administrator has given it");
+        assertThat(newest(folder).orThrow().out()).contains("acme at revision 3");
+    }
+
+    @Test
+    void anOwnerThatWasAwayGetsItsLocationBack() {
+        Path folder = CLUSTERS.directory("away-backup");
+        BackedUpNode original = start("away", BackedUpNode.sections(folder, ""));
+        original.put("default", "k", "saved");
+        String timeline = original.awaitSaved("default").getMark().getTimeline();
+        BackedUpNode drill = restore("successor", folder);
+        BackedUpNode outdated = restore("outdated", folder);
+        original.cluster().killAll();
+        drill.cluster().startAll();
+        drill.run("backup", "now").orThrow();
+
+        original.cluster().startAll();
+        original.await(
+                "default",
+                "the idle owner fails",
+                found -> found.getMark().getSegmentFailure().contains("--take-over"));
+        assertThat(newest(folder).err()).contains("--life");
+
+        drill.cluster().killAll();
+        original.put("default", "k", "later");
+        original.run("backup", "now").orThrow();
+        assertThat(original.awaitSaved("default").getMark().getTimeline()).isEqualTo(timeline);
+
+        original.cluster().killAll();
+        outdated.cluster().startAll();
+        assertThat(outdated.run("backup", "now").err()).contains("was still running");
+        assertThat(newest(folder).orThrow().out()).contains("default at revision 3");
+    }
+
+    @Test
+    void aTimelineOfAVersionWithoutOwnersIsLoudUntilATakeOver() throws IOException {
+        Path folder = CLUSTERS.directory("rival-backup");
+        BackedUpNode node = start("rival", BackedUpNode.sections(folder, ""));
+        node.put("default", "k", "saved");
+        node.awaitSaved("default");
+        Files.createFile(
+                Files.createDirectory(folder.resolve("default/0002000000000000"))
+                        .resolve("base-000000000001-2-20200101T000000Z-00000000"));
+
+        node.run("backup", "now").orThrow();
+        assertThat(node.run("backup", "status").err()).contains("0002000000000000", "--take-over");
+        assertThat(newest(folder).err()).contains("side by side");
+
+        node.run("backup", "now", "--take-over").orThrow();
+        node.run("backup", "status").orThrow();
+        newest(folder).orThrow();
+    }
+
+    @Test
+    void aSuccessorWithoutTheKeyringWritesNothing() throws IOException {
+        Path folder = CLUSTERS.directory("secret-backup");
+        Path keyring = CLUSTERS.directory("keyring");
+        lattice("keyring", "add", keyring).orThrow();
+        BackedUpNode original =
+                start(
+                        "secret",
+                        BackedUpNode.sections(
+                                folder, "[encryption]\nkeyring_path = \"%s\"".formatted(keyring)));
+        original.put("default", "k", "secret");
+        original.awaitSaved("default");
+        original.cluster().killAll();
+        List<Path> before = tenantFiles(folder);
+        BackedUpNode plain = restore("plain", folder, "--keyring=" + keyring);
+        plain.cluster().startAll();
+        plain.put("acme", "k", "new");
+
+        assertThat(plain.run("backup", "now").err()).contains("no keyring", "--accept-change");
+        // The backup of a version without owners has no such folder.
+        TestCluster.deleteTree(folder.resolve("_owner"));
+        assertThat(plain.run("backup", "now").err()).contains("no keyring");
+        assertThat(tenantFiles(folder)).isEqualTo(before);
+        assertThat(lattice("backup", "verify", "--from", folder).out())
+                .contains("a key is missing")
+                .doesNotContain("DAMAGED");
+        plain.run("backup", "now", "--accept-change").orThrow();
+    }
+
+    @Test
+    void aReusedNameGetsNoFormerDataEvenWithoutTheErasureMark() throws IOException {
+        Path folder = CLUSTERS.directory("reused-backup");
+        BackedUpNode node = start("reused", BackedUpNode.sections(folder, ""));
+        node.put("acme", "k", "former");
+        node.awaitSaved("acme");
+        node.run("tenant", "suspend", "acme").orThrow();
+        node.run("tenant", "erase", "acme", "--yes").orThrow();
+        Files.delete(
+                tenantFiles(folder).stream()
+                        .filter(file -> file.getFileName().toString().startsWith("erased-"))
+                        .findAny()
+                        .orElseThrow());
+        node.run("tenant", "create", "acme").orThrow();
+        node.run("backup", "now").orThrow();
+
+        assertThat(newest(folder).orThrow().out())
+                .contains("its data is left out")
+                .doesNotContain("restored tenant acme");
+        assertThat(
+                        node.run(
+                                        "backup",
+                                        "restore",
+                                        "--from",
+                                        folder,
+                                        "--tenant=acme",
+                                        "--into=acme")
+                                .err())
+                .contains("--former-owner");
+
+        BackedUpNode asked = restore("asked", folder, "--tenant=acme", "--former-owner");
+        asked.cluster().startAll();
+        assertThat(asked.get("acme", "k")).isEqualTo("former");
+        node.run(
+                        "backup",
+                        "restore",
+                        "--from",
+                        folder,
+                        "--tenant=acme",
+                        "--into=acme",
+                        "--former-owner")
+                .orThrow();
+        assertThat(node.get("acme", "k")).isEqualTo("former");
+    }
+}
