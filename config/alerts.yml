@@ -165,6 +165,19 @@ groups:
           description: "The leader cannot write a segment or a base. `lattice backup status` shows the reason."
           runbook_url: docs/troubleshooting.md#latticebackupfailing
 
+      - alert: LatticeBackupNotConfigured
+        expr: |
+          count by (job, instance) (lattice_kv_revision unless on (job, instance, tenant) lattice_backup_arriving)
+            unless on (job, instance) lattice_backup_interval_seconds
+            and on (job) lattice_backup_interval_seconds
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.instance }} has no backup.to"
+          description: "Other nodes have one. This node's tenants are not backed up while it leads their group."
+          runbook_url: docs/troubleshooting.md#latticebackupnotconfigured
+
       # The hour is for a first base. Raise it if your bases take longer.
       - alert: LatticeBackupNotRestorable
         expr: |

@@ -106,6 +106,23 @@ class PromtoolTest {
     }
 
     @Test
+    void aNodeWithoutABackupIsReportedOnlyIfItsClusterHasOne() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_kv_revision{job="a",instance="on"}', values: 1x20}
+                    - {series: 'lattice_kv_revision{job="a",instance="off"}', values: 1x20}
+                    - {series: 'lattice_kv_revision{job="b",instance="none"}', values: 1x20}
+                    - {series: 'lattice_backup_interval_seconds{job="a",instance="on"}', values: 10x20}
+                  promql_expr_test:
+                    - expr: count by (instance) (ALERTS{alertname="LatticeBackupNotConfigured",alertstate="firing"})
+                      eval_time: 18m
+                      exp_samples: [{labels: '{instance="off"}', value: 1}]
+                """);
+    }
+
+    @Test
     void aGapIsReportedForAnHour() throws IOException {
         assertRules(
                 """
