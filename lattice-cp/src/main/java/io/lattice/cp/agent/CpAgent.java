@@ -402,4 +402,9 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             Thread.currentThread().interrupt();
         }
     }
+
+    /// Returns the documents of the current manifest, or null unless the control plane confirms them.
+    public @Nullable ManifestDocuments confirmedDocuments() {
+        return outage == null && state() == CacheState.FRESH ? cache.held().documents() : null;
+    }
 }

@@ -450,6 +450,10 @@ class ContinuousBackupTest {
         node.put("default", "k", "of default");
         node.run("backup", "now").orThrow();
 
+        Await.until(
+                "the manifest is saved",
+                LIMIT,
+                () -> lattice("backup", "manifest", "--from", folder).out().contains("acme"));
         assertThat(restoreAll(cluster, folder)).contains("to group g1", "to group g2");
 
         Await.until("acme is served", LIMIT, () -> node.hash("acme").getFirst() > 0);

@@ -260,7 +260,7 @@ public final class LatticeNode {
         certificates.start();
         groups.start();
         if (backup != null) {
-            backup.start(access.adminParts().directory()::hosted);
+            backup.start(access.adminParts().directory()::hosted, manifests::confirmedDocuments);
         }
     }
 

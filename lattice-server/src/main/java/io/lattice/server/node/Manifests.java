@@ -173,6 +173,11 @@ final class Manifests implements AutoCloseable {
         return controlPlane;
     }
 
+    /// Returns the control plane's confirmed documents, or null if there are none.
+    @Nullable ManifestDocuments confirmedDocuments() {
+        return agent == null ? null : agent.confirmedDocuments();
+    }
+
     /// Reads the control plane soon. The future completes afterwards, or at once if there is none.
     CompletableFuture<Void> refresh() {
         return agent == null ? CompletableFuture.completedFuture(null) : agent.refresh();

@@ -29,7 +29,8 @@ public final class BackupCommands {
                 .addSubcommand(new BackupVerifyCommand(environment))
                 .addSubcommand(new BackupPruneCommand(environment))
                 .addSubcommand(new BackupRestoreCommand(environment))
-                .addSubcommand(new BackupFollowCommand(environment));
+                .addSubcommand(new BackupFollowCommand(environment))
+                .addSubcommand(new BackupManifestCommand(environment));
     }
 
     @Command(

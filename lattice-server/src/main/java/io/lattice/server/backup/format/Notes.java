@@ -46,10 +46,14 @@ final class Notes {
         for (Object part : parts) {
             path.append(part.equals("") ? NONE : part).append('-');
         }
-        String random = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+        String random = random();
         try (Upload upload = store.create(path + random)) {
             upload.commit();
         }
         return random;
+    }
+
+    static String random() {
+        return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     }
 }

@@ -3,11 +3,13 @@ package io.lattice.server.backup.restore;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.Owners;
+import io.lattice.server.backup.format.SavedManifest;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Task;
 import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -16,9 +18,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The backups at one location, opened for reading. Its errors name what was asked for and what is
@@ -71,6 +73,7 @@ public final class Archive implements Closeable {
     /// Returns the location's owners, which are listed once.
     public synchronized Owners owners() throws IOException {
         if (owners == null) {
+            requireSkippedTimelines();
             owners = Owners.list(store);
         }
         String life = selection.life();
@@ -95,6 +98,33 @@ public final class Archive implements Closeable {
         }
     }
 
+    /// Returns the file of the control plane's newest manifest.
+    public String manifest() throws IOException {
+        requireOneOwner();
+        Set<String> displaced = selection.displaced(owners());
+        for (SavedManifest copy : SavedManifest.list(store).reversed()) {
+            if (!displaced.contains(copy.life())) {
+                return copy.read(store);
+            }
+        }
+        throw new IOException(
+                "--from: found no manifest at %s; allowed the backup of a cluster with a control plane"
+                        .formatted(location));
+    }
+
+    private void requireSkippedTimelines() throws IOException {
+        Set<String> unknown = new TreeSet<>(selection.skipped());
+        if (!unknown.isEmpty()) {
+            Task.map(tenants(null), name -> Catalog.timelineIds(store, name))
+                    .forEach(ids -> ids.forEach(id -> unknown.remove(id.id())));
+        }
+        if (!unknown.isEmpty()) {
+            throw new IOException(
+                    "--skip-timeline: found %s; allowed timelines that lattice backup list shows"
+                            .formatted(String.join(", ", unknown)));
+        }
+    }
+
     /// Lists all that the backup has under a tenant's name.
     public TenantArchive tenant(String name) throws IOException {
         return new TenantArchive(this, name);
@@ -103,8 +133,7 @@ public final class Archive implements Closeable {
     /// Returns a timeline that has replaced the given one by now, or null if there is none.
     @Nullable TimelineId successorOf(TimelineId timeline) throws IOException {
         Owners now = Owners.list(store);
-        Set<String> displaced =
-                now.besides(Objects.requireNonNullElse(selection.life(), now.owner()));
+        Set<String> displaced = selection.displaced(now);
         TenantFolder folder = TenantFolder.list(store, timeline.tenant());
         for (TimelineId other : folder.timelines().reversed()) {
             if ((other.ordinal() > timeline.ordinal() || folder.isOnlyOf(displaced, timeline))

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.restore;
 
+import io.lattice.server.backup.format.Owners;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -15,4 +16,9 @@ public record Selection(@Nullable String life, Set<String> skipped, boolean form
 
     /// Stands for the life of the timelines that name none.
     public static final String UNKNOWN = "unknown";
+
+    /// Returns the owners that are neither the selected life nor among its predecessors.
+    Set<String> displaced(Owners owners) {
+        return owners.besides(life != null ? life : owners.owner());
+    }
 }

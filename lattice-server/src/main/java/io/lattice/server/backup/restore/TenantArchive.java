@@ -45,8 +45,7 @@ public final class TenantArchive {
         this.selection = archive.selection();
         this.folder = TenantFolder.list(archive.store(), tenant);
         this.all = Catalog.timelines(archive.store(), folder.timelines());
-        this.displaced =
-                owners.besides(Objects.requireNonNullElse(selection.life(), owners.owner()));
+        this.displaced = selection.displaced(owners);
         List<Timeline> counted =
                 new ArrayList<>(all.stream().filter(timeline -> counts(timeline.id())).toList());
         if (counted.stream().anyMatch(this::isOfNamedLife)) {
@@ -159,6 +158,15 @@ public final class TenantArchive {
                     "tenant %s is restored from %s, although %s began later. --timeline chooses another"
                             .formatted(tenant, describe(timeline), describe(all.getLast())));
         }
+        int index = line.indexOf(timeline);
+        if (timelineId == null
+                && selection.life() == null
+                && index > 0
+                && mayBeIdle(line.get(index - 1))) {
+            progress.warn(
+                    "tenant %s is restored from %s. The backup cannot tell whether the cluster of the earlier %s was dead or only idle; --timeline chooses that one"
+                            .formatted(tenant, describe(timeline), describe(line.get(index - 1))));
+        }
         long end = timeline.objects().last().second();
         if (target instanceof RestoreTarget.Time(var second) && second > end) {
             progress.warn(
@@ -169,6 +177,10 @@ public final class TenantArchive {
                                     Durations.format(Duration.ofSeconds(second - end))));
         }
         return restore;
+    }
+
+    private boolean mayBeIdle(Timeline timeline) {
+        return folder.lives(timeline.id()).isEmpty() && erasureOf(timeline) == null;
     }
 
     private Timeline choose(RestoreTarget target) throws IOException {

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.raft.ClusterLife;
@@ -7,7 +8,6 @@ import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.statemachine.keyspace.FeatureLevel;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,10 +38,7 @@ public final class BackupShipper implements AutoCloseable {
 
     private final Shipping shipping;
     private final Workers segments = new Workers("lattice-backup-segment", PARALLEL_MAX);
-    private final List<Thread> threads =
-            List.of(
-                    Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::ship),
-                    Thread.ofVirtual().name("lattice-backup-owner").unstarted(this::defend));
+    private volatile List<Thread> threads = List.of();
     private volatile Supplier<List<HostedTenant>> tenants = List::of;
     private volatile boolean closed;
 
@@ -77,8 +75,21 @@ public final class BackupShipper implements AutoCloseable {
     }
 
     /// Starts the threads.
-    public void start(Supplier<List<HostedTenant>> hosted) {
+    ///
+    /// @param manifests returns the control plane's manifest, or null if none is confirmed
+    public void start(
+            Supplier<List<HostedTenant>> hosted, Supplier<@Nullable ManifestDocuments> manifests) {
         tenants = hosted;
+        ManifestShipper manifest = new ManifestShipper(shipping, manifests);
+        threads =
+                List.of(
+                        Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::ship),
+                        Thread.ofVirtual()
+                                .name("lattice-backup-owner")
+                                .unstarted(() -> repeatAsLeader(shipping.ownership()::poll)),
+                        Thread.ofVirtual()
+                                .name("lattice-backup-manifest")
+                                .unstarted(() -> repeatAsLeader(manifest::poll)));
         threads.forEach(Thread::start);
     }
 
@@ -140,17 +151,13 @@ public final class BackupShipper implements AutoCloseable {
     }
 
     /// Only a leader speaks for its life. A node that has outlived its majority must not hold the location.
-    private void defend() {
+    private void repeatAsLeader(Workers.Work work) {
         try {
             while (!closed) {
                 Thread.sleep(shipping.schedule().pollPause());
-                try {
-                    if (led().stream()
-                            .anyMatch(tenant -> !tenant.state().backup().getTimeline().isEmpty())) {
-                        shipping.ownership().poll();
-                    }
-                } catch (IOException e) {
-                    LOG.debug("the location's owner is unknown; the next segment reports that", e);
+                if (led().stream()
+                        .anyMatch(tenant -> !tenant.state().backup().getTimeline().isEmpty())) {
+                    work.run();
                 }
             }
         } catch (InterruptedException | CancellationException e) {

@@ -2,7 +2,9 @@ package io.lattice.server.backup.shipping;
 
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Durations;
 import io.lattice.statemachine.keyspace.FeatureLevel;
@@ -106,7 +108,7 @@ final class LastSegments {
             }
             ObjectStore store = shipping.calls().store(view::check);
             shipping.continuity().require(store, tenant);
-            var _ = shipping.ownership().requireOwned(store, true);
+            requireCurrent(store, view.timeline());
             Timeline later =
                     Timeline.listFrom(store, view.timeline(), state.backup().getSequence() + 1);
             if (Schedule.hasChanged(state) && !Upkeep.isAhead(later, view)) {
@@ -123,6 +125,17 @@ final class LastSegments {
                     "the last changes of tenant {} are not backed up: {}",
                     tenant.tenant().name(),
                     e.getMessage());
+        }
+    }
+
+    /// This node may be what is left of a group that has been restored or forced elsewhere.
+    private void requireCurrent(ObjectStore store, TimelineId own) throws IOException {
+        String owner = shipping.ownership().requireOwned(store, true).owner();
+        TenantFolder folder = TenantFolder.list(store, own.tenant());
+        for (TimelineId other : folder.timelines()) {
+            if (other.ordinal() > own.ordinal() && folder.lives(other).contains(owner)) {
+                throw new IOException("the backup continues in timeline " + other.id());
+            }
         }
     }
 }

@@ -86,7 +86,7 @@ final class Ownership {
     }
 
     /// Looks for claims, and denies them if this life is the owner.
-    void poll() throws IOException, InterruptedException {
+    void poll() throws InterruptedException {
         long now = System.nanoTime();
         lock.lockInterruptibly();
         try {
@@ -94,6 +94,8 @@ final class Ownership {
             if (isOwner()) {
                 delete(owners.surplus());
             }
+        } catch (IOException e) {
+            LOG.debug("the location's owner is unknown; the next segment reports that", e);
         } finally {
             lock.unlock();
         }

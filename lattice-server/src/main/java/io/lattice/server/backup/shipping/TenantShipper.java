@@ -135,6 +135,7 @@ final class TenantShipper {
                             tenant,
                             next ->
                                     next.setServedRequests(mark.getRequests())
+                                            .clearAcceptedBase()
                                             .clearSegmentFailure());
             return;
         }
