@@ -1,6 +1,5 @@
 package io.lattice.server.backup.restore;
 
-import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
@@ -77,7 +76,7 @@ public final class Standby {
         this.chosen = chosen;
         this.archive = archive;
         this.importer = importer;
-        this.timeline = Objects.requireNonNull(TenantRestore.timelineOf(importer.residence()));
+        this.timeline = Objects.requireNonNull(TimelineId.importedBy(importer.residence()));
         this.out = out;
     }
 
@@ -148,18 +147,12 @@ public final class Standby {
                         null);
             }
         }
-        for (TimelineId other : Catalog.timelineIds(archive.store(), timeline.tenant())) {
-            // A promoted standby may write its own backup to the same location.
-            if (!chosen
-                    && other.ordinal() > timeline.ordinal()
-                    && !Timeline.list(archive.store(), other).objects().isEmpty()
-                    && isStillArriving()) {
-                throw stuck(
-                        "a cluster has begun the timeline "
-                                + other
-                                + ", for example after a restore",
-                        null);
-            }
+        TimelineId other = chosen ? null : archive.successorOf(timeline);
+        // A promoted standby may write its own backup to the same location.
+        if (other != null && isStillArriving()) {
+            throw stuck(
+                    "a cluster has begun the timeline " + other + ", for example after a restore",
+                    null);
         }
     }
 
@@ -261,7 +254,7 @@ public final class Standby {
 
     private boolean isStillArriving() throws IOException, InterruptedException {
         importer.refresh(caughtUp);
-        if (!timeline.equals(TenantRestore.timelineOf(importer.residence()))
+        if (!timeline.equals(TimelineId.importedBy(importer.residence()))
                 || !importer.residence().getCopied()) {
             throw new ReplacedException(
                     "tenant %s no longer holds the copy of %s: it was erased or has started over. Run this command again to follow into it"

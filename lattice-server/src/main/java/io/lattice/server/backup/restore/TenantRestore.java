@@ -1,6 +1,5 @@
 package io.lattice.server.backup.restore;
 
-import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.terminal.Progress;
@@ -135,9 +134,5 @@ public final class TenantRestore {
                     "--into: found the data of a former tenant %s (%s); allowed another name, or --former-owner to give that data to whoever has the name now"
                             .formatted(importer.tenant(), doubt));
         }
-    }
-
-    static @Nullable TimelineId timelineOf(Residence residence) {
-        return TimelineId.importedBy(residence);
     }
 }
