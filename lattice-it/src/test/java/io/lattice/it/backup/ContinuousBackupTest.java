@@ -239,14 +239,15 @@ class ContinuousBackupTest {
                         "--into=copy",
                         "--once");
         assertThat(follow.exit()).isEqualTo(1);
-        assertThat(follow.err()).contains("tenant acme was erased at", "stays at revision 3");
+        assertThat(follow.err())
+                .contains("tenant acme was erased at", "keeps its data at revision 3");
         // The catalog does not wait for the interval.
         node.awaitSaved("_catalog");
     }
 
     @Test
     @Tag("faults")
-    void aTenantThatIsRestoredIntoAnotherGroupThanTheCatalogNamesIsFoundThere() throws IOException {
+    void aTenantThatMovedAfterTheRestoredCatalogIsServedInTheCatalogsGroup() throws IOException {
         Path folder = CLUSTERS.directory("moved-backup");
         GrownCluster grown =
                 GrownCluster.start(CLUSTERS, "moved", 1, 1, BackedUpNode.sections(folder, ""));
@@ -273,10 +274,6 @@ class ContinuousBackupTest {
         restoreAll(node.cluster(), folder);
         grown.awaitGroups();
 
-        assertThat(node.run("tenant", "create", "moved").err())
-                .contains("in group g2", "--keep-data");
-
-        node.run("tenant", "create", "moved", "--keep-data").orThrow();
         assertThat(node.get("moved", "k")).isEqualTo("after");
     }
 
