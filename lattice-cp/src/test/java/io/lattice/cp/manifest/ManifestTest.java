@@ -152,6 +152,7 @@ class ManifestTest {
                         new TreeMap<>(tenants)
                                         .toString()
                                         .replace(", stay=" + Manifest.Stay.ALWAYS, "")
+                                        .replace(", id=]", "]")
                                 + "\n"
                                 + new TreeMap<>(groups));
     }
