@@ -280,7 +280,9 @@ class EncryptedBackupTest {
     private static List<Path> objects(String prefix) throws IOException {
         List<Path> objects = new ArrayList<>();
         for (Path timeline : list(backup.resolve("default"))) {
-            objects.addAll(list(timeline));
+            if (Files.isDirectory(timeline)) {
+                objects.addAll(list(timeline));
+            }
         }
         objects.removeIf(file ->
                 !file.getFileName().toString().startsWith(prefix)
