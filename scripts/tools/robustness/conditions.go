@@ -29,6 +29,8 @@ const (
 	withBackup  = "backup"
 	moves       = "moves"
 	relays      = "relays"
+	// withOperator replaces the workload and the faults, so it excludes all other conditions.
+	withOperator = "operator"
 )
 
 // conditionKinds has the percentage of clusters that get each condition, and whether etcd can have it.
@@ -60,6 +62,8 @@ const (
 	transfersMax = 4
 	// drawsMax is far more than it takes to meet options that can be met.
 	drawsMax = 1000
+	// operatorPercent of the clusters get an operator, unless an option asks for something else.
+	operatorPercent = 15
 )
 
 // conditions describe a cluster for its whole life.
@@ -84,11 +88,17 @@ func conditionNames(server cluster.Server) []string {
 			names = append(names, kind.name)
 		}
 	}
+	if !etcd {
+		names = append(names, withOperator)
+	}
 	return names
 }
 
 // drawConditions chooses the conditions of the cluster to which a round's seed belongs.
 func drawConditions(s settings, seed uint64) (conditions, error) {
+	if hasOperator(s, seed) {
+		return conditions{names: []string{withOperator}}, nil
+	}
 	random := rand.New(rand.NewPCG(seed/roundsPerCluster, 1<<32))
 	for range drawsMax {
 		if c := newConditions(s, random); c.meet(s) {
@@ -97,6 +107,14 @@ func drawConditions(s settings, seed uint64) (conditions, error) {
 	}
 	return conditions{}, errors.New("no cluster fits these options: resizing excludes users and moves, relays need three nodes " +
 		"and exclude groups, and some faults and abuses need a certain cluster (docs/testing.md)")
+}
+
+func hasOperator(s settings, seed uint64) bool {
+	if len(s.with) > 0 || s.faults != nil || s.nodes != 0 {
+		return slices.Contains(s.with, withOperator)
+	}
+	drawn := rand.New(rand.NewPCG(seed/roundsPerCluster, 2<<32)).IntN(100) < operatorPercent
+	return drawn && slices.Contains(conditionNames(s.server), withOperator) && !slices.Contains(s.without, withOperator)
 }
 
 func newConditions(s settings, random *rand.Rand) conditions {

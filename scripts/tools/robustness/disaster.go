@@ -169,7 +169,9 @@ func (d *disaster) examineBackup(context.Context) error {
 		mark := d.marks[l.tenant.Name]
 		folder := filepath.Join(d.cluster.BackupDir(), l.tenant.Name)
 		// Each round has one timeline. Another one would hide the revisions before it from this check.
-		if all, err := os.ReadDir(folder); err == nil && uint64(len(all)) != d.seed-d.first+1 {
+		all, err := os.ReadDir(folder)
+		all = slices.DeleteFunc(all, func(entry os.DirEntry) bool { return !entry.IsDir() })
+		if err == nil && uint64(len(all)) != d.seed-d.first+1 {
 			d.broke(check.WholeBackup, fmt.Errorf("tenant %s has %d timelines after %d restores", l.tenant.Name, len(all), d.seed-d.first))
 		}
 		timeline, err := backup.ReadTimeline(filepath.Join(folder, mark.Timeline), d.dir)

@@ -19,13 +19,28 @@ import (
 // seeds is a multiple of this number.
 const roundsPerCluster = 5
 
-// life is a cluster with all that has been seen of it.
-type life struct {
+// subject is a cluster on which rounds are played.
+type subject interface {
+	fmt.Stringer
+	size() int
+	start(ctx context.Context) error
+	play(s settings, seed uint64) *result
+	// end kills the nodes, and removes their files unless they are to be looked at.
+	end(keep bool) error
+}
+
+// origin is what the seed of its first round decides about a cluster.
+type origin struct {
 	// first is the seed of its first round.
 	first      uint64
 	dir        string
 	conditions conditions
-	cluster    *cluster.Cluster
+}
+
+// life is a cluster under a workload, with all that has been seen of it.
+type life struct {
+	origin
+	cluster *cluster.Cluster
 	// ballast is nil if the cluster has none.
 	ballast *cluster.Ballast
 	ledgers []*ledger
@@ -37,7 +52,8 @@ type life struct {
 func play(s settings) (*total, error) {
 	t := newTotal(s)
 	fmt.Printf("%s, %d rounds from seed %d on, files in %s\n", t.product, s.rounds, s.seed, s.dir)
-	var l *life
+	var o origin
+	var l subject
 	for i := range s.rounds {
 		if s.within != 0 && time.Since(t.began) > s.within {
 			break
@@ -52,21 +68,24 @@ func play(s settings) (*total, error) {
 		r := &result{seed: seed}
 		if l == nil {
 			var err error
-			if l, err = begin(s, seed); err != nil {
+			if o, err = drawOrigin(s, seed); err != nil {
 				return t, err
 			}
-			fmt.Println("new cluster:", l.conditions)
-			r.nodes = len(l.cluster.Nodes)
+			if l, err = begin(s, o); err != nil {
+				return t, err
+			}
+			fmt.Println("new cluster:", l)
+			r.nodes = l.size()
 			r.failed(l.start(context.Background()))
 		}
 		if len(r.violations) == 0 {
 			r = l.play(s, seed)
 		}
-		t.add(r, l.conditions)
+		t.add(r, o.conditions)
 		fmt.Println(r)
 		if len(r.violations) > 0 {
-			fmt.Printf("  files: %s\n  again: scripts/robustness --rounds %d --seed %d%s\n", l.dir, seed-l.first+1, l.first, s.chosen)
-			if err := errors.Join(r.save(l.dir), l.end(true)); err != nil {
+			fmt.Printf("  files: %s\n  again: scripts/robustness --rounds %d --seed %d%s\n", o.dir, seed-o.first+1, o.first, s.chosen)
+			if err := errors.Join(r.save(o.dir), l.end(true)); err != nil {
 				return t, err
 			}
 			l = nil
@@ -81,15 +100,20 @@ func play(s settings) (*total, error) {
 	return t, nil
 }
 
+func drawOrigin(s settings, seed uint64) (o origin, err error) {
+	o.first = seed
+	if o.conditions, err = drawConditions(s, seed); err == nil {
+		o.dir, err = newDir(filepath.Join(s.dir, fmt.Sprintf("%s-%d", s.server.Name(), seed)))
+	}
+	return o, err
+}
+
 // begin sets up a cluster, without starting its nodes.
-func begin(s settings, seed uint64) (l *life, err error) {
-	l = &life{first: seed}
-	if l.conditions, err = drawConditions(s, seed); err != nil {
-		return nil, err
+func begin(s settings, o origin) (_ subject, err error) {
+	if o.conditions.has(withOperator) {
+		return newOperated(s, o)
 	}
-	if l.dir, err = newDir(filepath.Join(s.dir, fmt.Sprintf("%s-%d", s.server.Name(), seed))); err != nil {
-		return nil, err
-	}
+	l := &life{origin: o}
 	if l.cluster, err = cluster.New(l.conditions.setup, l.dir); err != nil {
 		return nil, err
 	}
@@ -101,6 +125,10 @@ func begin(s settings, seed uint64) (l *life, err error) {
 	}
 	return l, nil
 }
+
+func (l *life) String() string { return l.conditions.String() }
+
+func (l *life) size() int { return len(l.cluster.Nodes) }
 
 // start starts the nodes and establishes the conditions. The links become slow only when the data is there.
 func (l *life) start(ctx context.Context) error {
@@ -136,7 +164,6 @@ func newDir(name string) (string, error) {
 	}
 }
 
-// end kills the nodes, and removes their files unless they are to be looked at.
 func (l *life) end(keep bool) error {
 	for _, each := range l.ledgers {
 		each.follow(nil)

@@ -15,6 +15,7 @@ import (
 	"io.lattice/tools/robustness/fault"
 	"io.lattice/tools/robustness/history"
 	"io.lattice/tools/robustness/move"
+	"io.lattice/tools/robustness/operator"
 	"io.lattice/tools/robustness/resize"
 	"io.lattice/tools/robustness/workload"
 )
@@ -35,7 +36,9 @@ type result struct {
 	// moves is nil if the tenants stay in their groups.
 	moves  *move.Count
 	abuses []string
-	took   time.Duration
+	// steps are what an operator has done, in order.
+	steps []operator.Step
+	took  time.Duration
 	// recovery is how long it took from the end of all faults until every node served.
 	recovery time.Duration
 	// restore is nil unless the round has ended with a disaster and a correct restore.
@@ -46,10 +49,13 @@ type result struct {
 
 // failed records an error that has ended the round, under the promise that it breaks. nil is ignored.
 func (r *result) failed(err error) {
+	breach, breached := errors.AsType[*operator.Breach](err)
 	switch {
 	case err == nil:
 	case is[*cluster.EndedError](err):
 		r.broke("no node ends by itself", err)
+	case breached:
+		r.broke(breach.Promise, err)
 	case is[*cluster.BehindError](err):
 		r.broke("nothing stale is called linearizable", err)
 	case is[*resize.LostError](err):
@@ -102,6 +108,9 @@ func (r *result) faults() []string {
 	for _, planned := range r.plan {
 		faults = append(faults, planned.String())
 	}
+	for _, step := range r.steps {
+		faults = append(faults, step.String())
+	}
 	return faults
 }
 
@@ -109,6 +118,9 @@ func (r *result) String() string {
 	answered, open := r.fates()
 	text := fmt.Sprintf("seed %d, %d nodes, %.0f s (%.1f until all served again): %d calls answered, %d open; %s",
 		r.seed, r.nodes, r.took.Seconds(), r.recovery.Seconds(), answered, open, strings.Join(r.faults(), "; "))
+	if r.steps != nil {
+		text = fmt.Sprintf("seed %d, %d nodes, %.0f s: %s", r.seed, r.nodes, r.took.Seconds(), strings.Join(r.faults(), "; "))
+	}
 	if r.moves != nil {
 		text += "\n  moves: " + r.moves.String()
 	}

@@ -12,6 +12,7 @@ import (
 
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
+	"io.lattice/tools/robustness/operator"
 	"io.lattice/tools/robustness/resize"
 	"io.lattice/tools/robustness/rogue"
 )
@@ -37,12 +38,16 @@ type settings struct {
 	// faults and abuses are the kinds to choose from; nil allows all.
 	faults, abuses []string
 	resize         resize.Choices
+	// steps are the operator's procedures to choose from; nil allows all.
+	steps []string
+	// older is the program from which the operator upgrades each cluster, or empty.
+	older string
 	// chosen has the options that ask for the same kind of rounds.
 	chosen string
 }
 
 // shaping are the options that a command has to repeat to play the same rounds.
-var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience"}
+var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from"}
 
 func parse(arguments []string) (settings, error) {
 	var s settings
@@ -67,6 +72,8 @@ func parse(arguments []string) (settings, error) {
 	join := flags.String("join", "", "new members join as a voter or a learner; implies --with resizing")
 	killAt := flags.String("kill-at", "", "steps of membership changes that all get a kill, separated by commas; implies --with resizing")
 	side := flags.String("kill-side", "", "the side that those kills hit: subject, peer or both; implies --with resizing")
+	steps := flags.String("steps", "", "procedures that the operator chooses from, separated by commas; implies --with operator")
+	flags.StringVar(&s.older, "upgrade-from", "", "bin/lattice of an older release, with which each cluster begins; implies --with operator")
 	if err := flags.Parse(arguments); err != nil {
 		return s, err
 	}
@@ -94,7 +101,7 @@ func parse(arguments []string) (settings, error) {
 	if s.server, err = newServer(*program, *etcd, words(*libraries), words(*newer)); err != nil {
 		return s, err
 	}
-	if err := errors.Join(s.setFaults(*faults), s.setResizing(*join, *killAt, *side), s.setAbuses(*abuses)); err != nil {
+	if err := errors.Join(s.setFaults(*faults), s.setResizing(*join, *killAt, *side), s.setAbuses(*abuses), s.setSteps(*steps)); err != nil {
 		return s, err
 	}
 	if err := s.setConditions(*with, *without); err != nil {
@@ -151,11 +158,22 @@ func (s *settings) setAbuses(list string) error {
 	return known("abuse", rogue.Names(cluster.Setup{ControlPlane: s.controlPlane}), s.abuses...)
 }
 
+func (s *settings) setSteps(list string) error {
+	if s.steps = words(list); s.steps != nil || s.older != "" {
+		s.with = append(s.with, withOperator)
+	}
+	return known("step", operator.Procedures(), s.steps...)
+}
+
 func (s *settings) setConditions(with, without string) error {
 	names := conditionNames(s.server)
 	s.with = append(s.with, words(with)...)
 	if slices.Contains(s.with, relays) {
 		s.with = append(s.with, moves)
+	}
+	others := slices.ContainsFunc(s.with, func(name string) bool { return name != withOperator })
+	if slices.Contains(s.with, withOperator) && (others || s.faults != nil) {
+		return errors.New("the condition operator excludes --faults and all other conditions")
 	}
 	if without == "all" {
 		s.without = names

@@ -49,13 +49,13 @@ type total struct {
 	restores  restore
 	moves     move.Count
 
-	sizes, conditions, faults, changes, kills, abuses tally
+	sizes, conditions, faults, changes, kills, abuses, steps tally
 }
 
 func newTotal(s settings) *total {
 	t := &total{
 		product: s.server.Name(), began: time.Now(),
-		sizes: tally{}, conditions: tally{}, faults: tally{}, changes: tally{}, kills: tally{}, abuses: tally{},
+		sizes: tally{}, conditions: tally{}, faults: tally{}, changes: tally{}, kills: tally{}, abuses: tally{}, steps: tally{},
 	}
 	for _, name := range conditionNames(s.server) {
 		t.conditions[name] = 0
@@ -81,6 +81,9 @@ func (t *total) add(r *result, c conditions) {
 		t.kills.add(r.resize.Kills()...)
 	}
 	t.abuses.add(r.abuses...)
+	for _, step := range r.steps {
+		t.steps.add(step.Kind)
+	}
 	if r.moves != nil {
 		t.moves.Add(*r.moves)
 	}
@@ -98,11 +101,17 @@ func (t *total) String() string {
 	if len(t.abuses) > 0 {
 		text += fmt.Sprintf("abuses: %v\n", t.abuses)
 	}
+	if len(t.steps) > 0 {
+		text += fmt.Sprintf("operator's steps %d: %v\n", t.steps.sum(), t.steps)
+	}
 	if t.conditions[moves] > 0 {
 		text += fmt.Sprintf("moves: %v\n", t.moves)
 	}
 	if t.disasters > 0 {
 		text += fmt.Sprintf("disasters %d: %v\n", t.disasters, t.restores)
+	}
+	if t.conditions[withOperator] == t.rounds {
+		return text + fmt.Sprintf("%s: rounds %d in %.0f s, violations %d", t.product, t.rounds, time.Since(t.began).Seconds(), t.violations)
 	}
 	return text + fmt.Sprintf("%s: rounds %d in %.0f s, calls %d, watches %d, faults %d (%v), served again after %.1f s at the latest, violations %d",
 		t.product, t.rounds, time.Since(t.began).Seconds(), t.calls, t.watches, t.faults.sum(), t.faults, t.recovery.Seconds(), t.violations)

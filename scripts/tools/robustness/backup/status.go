@@ -14,15 +14,23 @@ import (
 
 // The numbers of the fields in admin.proto and store.proto.
 const (
-	statusTenants = 2
+	requestTenant = 1
+	requestBase   = 2
 
-	tenantName  = 1
-	tenantState = 2
-	tenantMark  = 4
+	statusTenants = 2
+	statusLife    = 5
+
+	tenantName       = 1
+	tenantState      = 2
+	tenantMark       = 4
+	tenantRestorable = 6
 
 	markVersion        = 1
 	markTimeline       = 2
 	markRevision       = 4
+	markRequests       = 16
+	markServed         = 17
+	markFailed         = 18
 	markSegmentFailure = 19
 	markBaseFailure    = 20
 	markGaps           = 21
@@ -46,13 +54,26 @@ func Marks(ctx context.Context, clients []*clientv3.Client) (map[string]history.
 	return marks, nil
 }
 
+// Life returns the id of the life to which the client's node belongs, or an empty string.
+func Life(ctx context.Context, client *clientv3.Client) (string, error) {
+	status, err := message.CallAdmin(ctx, client, "BackupStatus")
+	return status.Text(statusLife), err
+}
+
+func decodeTenant(encoded []byte) (tenant, mark message.Message, err error) {
+	if tenant, err = message.Decode(encoded); err == nil {
+		mark, err = message.Decode(tenant.Bytes(tenantMark))
+	}
+	return tenant, mark, err
+}
+
+func failure(mark message.Message) string {
+	return mark.Text(markSegmentFailure) + mark.Text(markBaseFailure)
+}
+
 func addMarks(marks map[string]history.Mark, status message.Message) error {
 	for _, encoded := range status.Repeated(statusTenants) {
-		tenant, err := message.Decode(encoded)
-		if err != nil {
-			return err
-		}
-		mark, err := message.Decode(tenant.Bytes(tenantMark))
+		tenant, mark, err := decodeTenant(encoded)
 		if err != nil {
 			return err
 		}
@@ -60,7 +81,7 @@ func addMarks(marks map[string]history.Mark, status message.Message) error {
 			marks[name] = history.Mark{
 				Version: mark.Number(markVersion), Timeline: mark.Text(markTimeline), Revision: mark.Number(markRevision),
 				Gaps: mark.Number(markGaps), OK: tenant.Number(tenantState) == stateOK,
-				Failure: mark.Text(markSegmentFailure) + mark.Text(markBaseFailure),
+				Failure: failure(mark),
 			}
 		}
 	}

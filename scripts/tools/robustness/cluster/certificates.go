@@ -18,50 +18,64 @@ import (
 // validity reaches beyond the largest jump of a node's clock, in both directions.
 const validity = 3 * 365 * 24 * time.Hour
 
-// authority is the CA of a cluster with TLS.
-type authority struct {
+// Domain is the parent of the server names for which every node's certificate is valid.
+const Domain = ".kv.test"
+
+// Authority is the CA of a cluster with TLS.
+type Authority struct {
 	root tls.Certificate
 	// clients has the TLS configuration of each tenant. The common name is the tenant's name.
 	clients map[string]*tls.Config
 }
 
-func newAuthority(tenants []TenantSpec) (*authority, error) {
+// NewAuthority makes a CA, and a certificate for each of the tenants.
+func NewAuthority(tenants []TenantSpec) (*Authority, error) {
 	root, err := issue(nil, "robustness", &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
 	if err != nil {
 		return nil, err
 	}
-	a := &authority{root: root, clients: map[string]*tls.Config{}}
-	trusted := x509.NewCertPool()
-	trusted.AddCert(root.Leaf)
+	a := &Authority{root: root, clients: map[string]*tls.Config{}}
 	for _, tenant := range tenants {
-		client, err := issue(&root, tenant.Name, &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
-		if err != nil {
+		if a.clients[tenant.Name], err = a.Client(tenant.Name); err != nil {
 			return nil, err
 		}
-		a.clients[tenant.Name] = &tls.Config{RootCAs: trusted, Certificates: []tls.Certificate{client}}
 	}
 	return a, nil
 }
 
-// tlsFiles returns the paths of the node's certificate, its key, and the CA's certificate.
-func (n *Node) tlsFiles() (chain, key, ca string) {
-	return filepath.Join(n.Dir, "node.crt"), filepath.Join(n.Dir, "node.key"), filepath.Join(n.Dir, "ca.crt")
+// Client returns the TLS configuration of a client with a new certificate for a common name.
+func (a *Authority) Client(name string) (*tls.Config, error) {
+	trusted := x509.NewCertPool()
+	trusted.AddCert(a.root.Leaf)
+	client, err := issue(&a.root, name, &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+	return &tls.Config{RootCAs: trusted, Certificates: []tls.Certificate{client}}, err
 }
 
-// equip writes a node's TLS files.
-func (a *authority) equip(node *Node) error {
-	certificate, err := issue(&a.root, node.Name, &x509.Certificate{
-		IPAddresses: []net.IP{net.ParseIP(node.Host)},
+// TLSFiles returns the paths of a certificate, its key, and the CA's certificate in a directory.
+func TLSFiles(dir string) (chain, key, ca string) {
+	return filepath.Join(dir, "own.crt"), filepath.Join(dir, "own.key"), filepath.Join(dir, "ca.crt")
+}
+
+// Equip writes the TLSFiles of a node.
+func (a *Authority) Equip(dir, name, host string) error {
+	certificate, err := issue(&a.root, name, &x509.Certificate{
+		IPAddresses: []net.IP{net.ParseIP(host)},
+		DNSNames:    []string{"*" + Domain},
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	})
 	if err != nil {
 		return err
 	}
+	return a.Write(dir, certificate)
+}
+
+// Write writes the TLSFiles of a certificate.
+func (a *Authority) Write(dir string, certificate tls.Certificate) error {
 	private, err := x509.MarshalPKCS8PrivateKey(certificate.PrivateKey)
 	if err != nil {
 		return err
 	}
-	chain, key, ca := node.tlsFiles()
+	chain, key, ca := TLSFiles(dir)
 	return errors.Join(writePEM(chain, "CERTIFICATE", certificate.Leaf.Raw), writePEM(key, "PRIVATE KEY", private),
 		writePEM(ca, "CERTIFICATE", a.root.Leaf.Raw))
 }

@@ -84,7 +84,7 @@ type Cluster struct {
 	dir string
 	// places counts the nodes that the cluster has had.
 	places    int
-	authority *authority
+	authority *Authority
 	plane     *controlPlane
 	mu        sync.Mutex
 }
@@ -100,7 +100,7 @@ func New(setup Setup, dir string) (*Cluster, error) {
 		c.Tenants = append(c.Tenants, &Tenant{TenantSpec: spec, Cluster: c, probes: map[*Node]*clientv3.Client{}})
 	}
 	if setup.TLS {
-		if c.authority, err = newAuthority(setup.TenantSpecs); err != nil {
+		if c.authority, err = NewAuthority(setup.TenantSpecs); err != nil {
 			return nil, err
 		}
 	}
@@ -142,7 +142,7 @@ func (c *Cluster) Exclusively(do func() error) error {
 // Start runs a member's process, if it doesn't run. It fails with an EndedError if the process before
 // has ended by itself without an excuse.
 func (c *Cluster) Start(node *Node) error {
-	if node.removed || node.process.running() {
+	if node.removed || node.process.Running() {
 		return nil
 	}
 	if err := node.surprise(); err != nil {
@@ -154,7 +154,7 @@ func (c *Cluster) Start(node *Node) error {
 		environment = append(append(environment, node.Disk.Environment()...), node.Clock.environment()...)
 	}
 	err := c.Wire.Run(node.Place, func() (err error) {
-		node.process, err = startProcess(arguments, environment, node.Log())
+		node.process, err = StartProcess(arguments, environment, node.Log())
 		return err
 	})
 	if err != nil {
@@ -169,14 +169,14 @@ func (c *Cluster) Excuse(node *Node) { node.excused = true }
 // Kill sends SIGKILL and waits for the process' end. It fails with an EndedError if the process has
 // already ended by itself without an excuse.
 func (c *Cluster) Kill(node *Node) error {
-	return errors.Join(node.process.kill(), node.surprise())
+	return errors.Join(node.process.Kill(), node.surprise())
 }
 
 // Pause stops the node's process, which keeps its connections.
-func (c *Cluster) Pause(node *Node) { node.process.signal(syscall.SIGSTOP) }
+func (c *Cluster) Pause(node *Node) { node.process.Signal(syscall.SIGSTOP) }
 
 // Resume lets a paused process go on.
-func (c *Cluster) Resume(node *Node) { node.process.signal(syscall.SIGCONT) }
+func (c *Cluster) Resume(node *Node) { node.process.Signal(syscall.SIGCONT) }
 
 // Leader is the node that calls itself leader in the highest term of those that answer, a majority at least; nil if none does.
 // The answers are about the default tenant's group.
@@ -220,7 +220,7 @@ func (c *Cluster) Leader(ctx context.Context) *Node {
 func (c *Cluster) Keep() error {
 	var errs []error
 	for _, node := range c.Nodes {
-		errs = append(errs, node.process.kill(), node.Disk.Keep(filepath.Join(node.Dir, "kept")))
+		errs = append(errs, node.process.Kill(), node.Disk.Keep(filepath.Join(node.Dir, "kept")))
 	}
 	return errors.Join(errs...)
 }

@@ -22,7 +22,7 @@ func (t *Tenant) Dial(ctx context.Context, user string, nodes []*Node, options .
 	for _, node := range nodes {
 		endpoints = append(endpoints, node.Endpoint())
 	}
-	config := clientConfig(endpoints...)
+	config := ClientConfig(endpoints...)
 	config.Context, config.Username, config.Password, config.TLS = ctx, user, user, t.TLS()
 	config.DialOptions = append(config.DialOptions, options...)
 	if config.TLS == nil && t.Name != DefaultTenant {
@@ -50,8 +50,8 @@ func (t *Tenant) nameInStream(ctx context.Context, stream *grpc.StreamDesc, conn
 	return next(metadata.AppendToOutgoingContext(ctx, TenantHeader, t.Name), stream, connection, method, options...)
 }
 
-// clientConfig describes a client that comes back soon after its node does.
-func clientConfig(endpoints ...string) clientv3.Config {
+// ClientConfig describes a client that comes back soon after its node does.
+func ClientConfig(endpoints ...string) clientv3.Config {
 	return clientv3.Config{
 		Endpoints: endpoints,
 		Logger:    zap.NewNop(),

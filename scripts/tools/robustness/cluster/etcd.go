@@ -45,7 +45,7 @@ func (e Etcd) Command(node *Node, c *Cluster) (arguments, environment []string) 
 		arguments = append(arguments, "--snapshot-count=100", "--snapshot-catchup-entries=10")
 	}
 	if c.TLS {
-		chain, key, ca := node.tlsFiles()
+		chain, key, ca := TLSFiles(node.Dir)
 		for _, port := range []string{"--", "--peer-"} {
 			arguments = append(arguments, port+"cert-file="+chain, port+"key-file="+key, port+"trusted-ca-file="+ca, port+"client-cert-auth")
 		}

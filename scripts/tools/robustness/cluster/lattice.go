@@ -25,7 +25,7 @@ func (l Lattice) Name() string { return "Lattice" }
 func (l Lattice) Prepare(node *Node, c *Cluster) error {
 	security := "insecure = true"
 	if c.TLS {
-		chain, key, ca := node.tlsFiles()
+		chain, key, ca := TLSFiles(node.Dir)
 		security = fmt.Sprintf("tls_chain_path = %q\ntls_key_path = %q\nclient_ca_path = %q", chain, key, ca)
 	}
 	logLength := "snapshot_threshold_entries = 100\nlog_retained_entries = 10"
@@ -98,10 +98,10 @@ func (l Lattice) config(node *Node) string { return filepath.Join(node.Dir, "lat
 
 func (l Lattice) dataDir(node *Node) string { return filepath.Join(node.Disk.Data, "data") }
 
-// javaOptions are for all of a cluster's processes. What they cost is their start, so they compile little.
-func javaOptions(c *Cluster) string {
+// JavaOptions are for all of a cluster's processes. What they cost is their start, so they compile little.
+func JavaOptions(smallHeap bool) string {
 	heap := "-Xmx400m -XX:+UseSerialGC"
-	if c.SmallHeap {
+	if smallHeap {
 		// What fits into a heap depends on the collector, so these nodes keep the distribution's.
 		heap = "-Xmx128m"
 	}
@@ -111,13 +111,13 @@ func javaOptions(c *Cluster) string {
 // tool prepares one of the program's other commands.
 func (l Lattice) tool(ctx context.Context, c *Cluster, arguments ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, l.Launcher, arguments...)
-	command.Env = append(os.Environ(), "LATTICE_JAVA_OPTS="+javaOptions(c))
+	command.Env = append(os.Environ(), "LATTICE_JAVA_OPTS="+JavaOptions(c.SmallHeap))
 	return command
 }
 
 // Command runs a node as the distribution does.
 func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []string) {
-	options := javaOptions(c)
+	options := JavaOptions(c.SmallHeap)
 	if node.newer {
 		// A distribution reads only its own variable, and the plain JVM of the tests only Java's.
 		// A class cache would supply the original class.

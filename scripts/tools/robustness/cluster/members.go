@@ -21,7 +21,7 @@ func (c *Cluster) Lose(node *Node) error {
 func (c *Cluster) Remove(ctx context.Context, node *Node) error {
 	node.removed = true
 	for _, other := range c.Nodes {
-		if other != node && other.process.running() {
+		if other != node && other.process.Running() {
 			// If that fails now, it is done before the node comes back.
 			_ = other.takeOut(ctx, node)
 			break
@@ -33,7 +33,7 @@ func (c *Cluster) Remove(ctx context.Context, node *Node) error {
 // Return adds a member that was removed, if the others can do that now. Else Recover does it.
 func (c *Cluster) Return(ctx context.Context, node *Node) error {
 	for _, other := range c.Nodes {
-		if other == node || other.removed || !other.process.running() {
+		if other == node || other.removed || !other.process.Running() {
 			continue
 		}
 		if c.replace(ctx, other, node) != nil {

@@ -27,7 +27,7 @@ type Node struct {
 
 	cluster *Cluster
 	// process is nil until the node's first start.
-	process *process
+	process *Process
 	// excused nodes may end by themselves until the cluster is ready again, and leaving ones at any time.
 	excused bool
 	leaving bool
@@ -54,7 +54,7 @@ func (c *Cluster) newNode() (n *Node, err error) {
 		return nil, err
 	}
 	if c.authority != nil {
-		err = c.authority.equip(n)
+		err = c.authority.Equip(n.Dir, n.Name, n.Host)
 	}
 	for _, t := range c.Tenants {
 		err = errors.Join(err, t.openProbe(n))
@@ -64,7 +64,7 @@ func (c *Cluster) newNode() (n *Node, err error) {
 
 // release ends what newNode and Start have set up. The node's log stays.
 func (c *Cluster) release(node *Node) error {
-	errs := []error{node.process.kill()}
+	errs := []error{node.process.Kill()}
 	for _, t := range c.Tenants {
 		errs = append(errs, t.closeProbe(node))
 	}

@@ -21,7 +21,7 @@ const manifestPrefix = "/clustor/v1/"
 type controlPlane struct {
 	cluster  *Cluster
 	endpoint string
-	process  *process
+	process  *Process
 	client   *clientv3.Client
 
 	mu sync.Mutex
@@ -38,10 +38,10 @@ func startControlPlane(c *Cluster) (*controlPlane, error) {
 		listeners: map[*Node]bool{}, inactive: map[string]bool{}, published: map[string]string{},
 	}
 	var err error
-	if p.client, err = clientv3.New(clientConfig(p.endpoint)); err != nil {
+	if p.client, err = clientv3.New(ClientConfig(p.endpoint)); err != nil {
 		return nil, err
 	}
-	p.process, err = startProcess([]string{
+	p.process, err = StartProcess([]string{
 		c.ControlPlane, "--data-dir=" + filepath.Join(c.dir, "control-plane"), "--unsafe-no-fsync", "--log-level=warn",
 		"--listen-client-urls=" + p.endpoint, "--advertise-client-urls=" + p.endpoint,
 	}, nil, filepath.Join(c.dir, "control-plane.log"))
@@ -156,7 +156,7 @@ func (p *controlPlane) inAllGroups(ctx context.Context, via *Node, holds func([]
 	return nil
 }
 
-func (p *controlPlane) close() error { return errors.Join(p.client.Close(), p.process.kill()) }
+func (p *controlPlane) close() error { return errors.Join(p.client.Close(), p.process.Kill()) }
 
 // SetActive grants or withdraws the tenant's access in the manifest. It needs a control plane.
 func (t *Tenant) SetActive(ctx context.Context, active bool) error {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// process is a server that runs, with all that it has started. A nil process has never run.
-type process struct {
+// Process is a server that runs, with all that it has started. A nil process has never run.
+type Process struct {
 	command *exec.Cmd
 	ended   chan struct{}
 
@@ -19,8 +19,8 @@ type process struct {
 	killed bool
 }
 
-// startProcess appends standard output and error to the file log.
-func startProcess(arguments, environment []string, log string) (*process, error) {
+// StartProcess appends standard output and error to the file log.
+func StartProcess(arguments, environment []string, log string) (*Process, error) {
 	output, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func startProcess(arguments, environment []string, log string) (*process, error)
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	p := &process{command: command, ended: make(chan struct{})}
+	p := &Process{command: command, ended: make(chan struct{})}
 	go func() {
 		_ = command.Wait()
 		close(p.ended)
@@ -41,7 +41,8 @@ func startProcess(arguments, environment []string, log string) (*process, error)
 	return p, nil
 }
 
-func (p *process) running() bool {
+// Running reports whether the process has not ended yet.
+func (p *Process) Running() bool {
 	if p == nil {
 		return false
 	}
@@ -53,40 +54,52 @@ func (p *process) running() bool {
 	}
 }
 
-// signal reaches the whole group, so that a shell that has started the server isn't hit alone.
-func (p *process) signal(signal syscall.Signal) {
-	if p.running() {
+// Signal reaches the whole group, so that a shell that has started the server isn't hit alone.
+func (p *Process) Signal(signal syscall.Signal) {
+	if p.Running() {
 		_ = syscall.Kill(-p.command.Process.Pid, signal)
 	}
 }
 
-func (p *process) kill() error {
+// Kill sends SIGKILL and waits for the process' end.
+func (p *Process) Kill() error { return p.End(syscall.SIGKILL) }
+
+// End sends a signal and waits for the process' end.
+func (p *Process) End(signal syscall.Signal) error {
 	if p == nil {
 		return nil
 	}
 	p.mu.Lock()
-	p.killed = p.killed || p.running()
+	p.killed = p.killed || p.Running()
 	p.mu.Unlock()
-	p.signal(syscall.SIGKILL)
+	p.Signal(signal)
 	select {
 	case <-p.ended:
 		return nil
 	case <-time.After(Patience):
-		return fmt.Errorf("process %d doesn't end %v after SIGKILL", p.command.Process.Pid, Patience)
+		return fmt.Errorf("process %d doesn't end %v after signal %d", p.command.Process.Pid, Patience, signal)
 	}
 }
 
 // endedByItself returns the state of a process that has ended without being killed, or else nil.
-func (p *process) endedByItself() *os.ProcessState {
+func (p *Process) endedByItself() *os.ProcessState {
 	if p == nil {
 		return nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.killed || p.running() {
+	if p.killed || p.Running() {
 		return nil
 	}
 	return p.command.ProcessState
+}
+
+// Survived fails with an EndedError if the process of the named node has ended by itself.
+func (p *Process) Survived(node, log string) error {
+	if state := p.endedByItself(); state != nil {
+		return &EndedError{node, state.String(), tail(log, logTailSize)}
+	}
+	return nil
 }
 
 // tail is the end of a file.

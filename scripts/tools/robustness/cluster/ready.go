@@ -24,7 +24,7 @@ func (e *BehindError) Error() string {
 func (c *Cluster) Revive() error {
 	return c.Exclusively(func() error {
 		for _, node := range c.Nodes {
-			ended := node.process != nil && !node.process.running() && !node.removed
+			ended := node.process != nil && !node.process.Running() && !node.removed
 			if err := c.Start(node); err != nil {
 				return err
 			}

@@ -69,6 +69,11 @@ func Texts(field protowire.Number, values ...string) []byte {
 	return encoded
 }
 
+// Flag encodes a boolean field.
+func Flag(field protowire.Number, value bool) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), protowire.EncodeBool(value))
+}
+
 // CallAdmin calls a method of the service in admin.proto with a request that has these fields.
 func CallAdmin(ctx context.Context, client *clientv3.Client, method string, fields ...[]byte) (Message, error) {
 	var request, response emptypb.Empty

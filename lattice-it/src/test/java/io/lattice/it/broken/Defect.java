@@ -110,7 +110,29 @@ enum Defect {
             new Detour(
                     "io.lattice.statemachine.keyspace.Keyspace", "Move.getRunning", "ignoreMove"),
             new Detour(
-                    "io.lattice.statemachine.move.MoveTurn", "MoveTurn.compare", "compareNothing"));
+                    "io.lattice.statemachine.move.MoveTurn", "MoveTurn.compare", "compareNothing")),
+
+    /// Nodes call and serve the nodes of any life of their cluster.
+    ANY_LIFE(new Detour("io.lattice.raft.ClusterLife", "ClusterLife.isSame", "assumeSameLife")),
+
+    /// A cluster writes to a backup's location without owning it.
+    UNOWNED_LOCATION(
+            new Detour(
+                    "io.lattice.server.backup.shipping.TenantShipper",
+                    "Ownership.require",
+                    "assumeOwned")),
+
+    /// A new tenant gets no id, so it is known only by its name.
+    NO_TENANT_ID(
+            new Detour(
+                    "io.lattice.gateway.placement.TenantCreation",
+                    "TenantCreation.id",
+                    "giveNoId")),
+
+    /// An identity that was taken off has the rights of one that was never listed.
+    NO_REVOCATION(
+            new Detour(
+                    "io.lattice.gateway.admission.Rights", "AccessRules.revoked", "revokeNobody"));
 
     private final List<Detour> detours;
 

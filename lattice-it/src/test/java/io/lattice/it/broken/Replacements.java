@@ -67,6 +67,20 @@ public final class Replacements {
         return true;
     }
 
+    public static boolean assumeSameLife(Object one, Object other) {
+        return true;
+    }
+
+    public static void assumeOwned(Object ownership, Object mark, long askedNanos) {}
+
+    public static String giveNoId(Object request, long epoch) {
+        return "";
+    }
+
+    public static Set<String> revokeNobody(Object access) {
+        return Set.of();
+    }
+
     public static void offerMostly(Object stream, Object event, Object interest, List<?> woken) {
         if (!now()) {
             offer(stream, event, interest, woken);

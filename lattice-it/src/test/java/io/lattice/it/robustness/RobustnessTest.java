@@ -35,7 +35,7 @@ class RobustnessTest {
 
     @Test
     void clientsSeeEveryPromiseKeptWhateverBefallsTheCluster() throws IOException {
-        play(ROUNDS, "--without=" + HEAVY + ",backup,moves");
+        play(ROUNDS, "--without=" + HEAVY + ",backup,moves,operator");
     }
 
     @Test
@@ -50,6 +50,11 @@ class RobustnessTest {
     @Test
     void tenantsMoveBetweenGroupsDuringTheFaults() throws IOException {
         play(1, "--with=moves,relays", "--without=all");
+    }
+
+    @Test
+    void anOperatorsStepsKeepTenantsAndCopiesApart() throws IOException {
+        play(1, "--with=operator", "--patience=4m");
     }
 
     private static void play(int rounds, String... options) throws IOException {
