@@ -26,7 +26,8 @@ final class LaterAccess {
         Revocations.record(later, draft);
     }
 
-    /// Applies only the revocations of documents that are neither earlier nor later.
+    /// Applies only the revocations of documents that are neither earlier nor later. If they revoke every
+    /// administrator, their own take over, because a cluster without any would be open.
     static void revoke(DocumentDraft draft, DocumentDraft other) {
         Set<String> revoked = Set.copyOf(other.access().getRevokedList());
         DocumentDraft later = new DocumentDraft(draft.impliedGroups());
@@ -39,11 +40,15 @@ final class LaterAccess {
                                     without(own.getIdentities().getCertificatesList(), revoked));
                     later.tenants().put(name, kept.build());
                 });
+        List<String> administrators = without(draft.access().getAdministratorsList(), revoked);
         later.setAccess(
                 draft.access().toBuilder()
                         .clearAdministrators()
                         .addAllAdministrators(
-                                without(draft.access().getAdministratorsList(), revoked))
+                                (administrators.isEmpty()
+                                                && draft.access().getAdministratorsCount() > 0)
+                                        ? other.access().getAdministratorsList()
+                                        : administrators)
                         .addAllRevoked(other.access().getRevokedList())
                         .build());
         restrict(draft, later);

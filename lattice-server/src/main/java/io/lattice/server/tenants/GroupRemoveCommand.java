@@ -61,7 +61,7 @@ final class GroupRemoveCommand extends AdminCommand {
                     out.printf("lattice: group %s is removed%n", group);
                     for (String tenant : result.getLostTenantsList()) {
                         out.printf(
-                                "lattice: tenant %1$s has lost its data, and waits in group %2$s for `lattice backup restore --tenant %1$s --into %1$s`%n",
+                                "lattice: tenant %1$s has lost its data, and waits in group %2$s for `lattice backup restore --tenant %1$s --into %1$s` with --from and the backup's location%n",
                                 tenant, result.getTo());
                     }
                 });

@@ -52,6 +52,19 @@ class LaterAccessTest {
     }
 
     @Test
+    void theOnlyAdministratorIsRevokedWithoutOpeningTheCluster() {
+        DocumentDraft draft = acme("1");
+        draft.setAccess(AccessDocument.newBuilder().addAdministrators("old").build());
+        DocumentDraft other = acme("1");
+        other.setAccess(
+                AccessDocument.newBuilder().addAdministrators("new").addRevoked("old").build());
+
+        LaterAccess.revoke(draft, other);
+
+        assertThat(draft.access()).isEqualTo(other.access());
+    }
+
+    @Test
     void anUnrelatedCatalogOnlyRevokes() {
         DocumentDraft draft = acme("1", "stolen", "kept");
         DocumentDraft other = acme("1", "unknown");
