@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// One of the [Machines], with an administrator's shell. It stands in for systemd. All commands and
+/// One of the [PageMachines], with an administrator's shell. It stands in for systemd. All commands and
 /// their output go to the file `transcript`, beside the nodes' logs.
 final class Host {
 
@@ -26,13 +26,13 @@ final class Host {
     static final String START = "systemctl start lattice";
     static final String STOP = "systemctl stop lattice";
 
-    private final Machines machines;
+    private final PageMachines machines;
     private final String name;
     private final String endpoints;
     private final List<ServerProcess> processes = new ArrayList<>();
     private @Nullable ServerProcess service;
 
-    Host(Machines machines, String name, String endpoints) {
+    Host(PageMachines machines, String name, String endpoints) {
         this.machines = machines;
         this.name = name;
         this.endpoints = endpoints;

@@ -64,10 +64,10 @@ final class Site implements AutoCloseable {
     /// The process that keeps the standby of `acme` in the second cluster.
     @Nullable ServerProcess follower;
 
-    private final Machines machines;
+    private final PageMachines machines;
 
     Site(Path directory) throws IOException {
-        machines = new Machines(directory);
+        machines = new PageMachines(directory);
         g1 =
                 Stream.of("host1", "host2", "host3")
                         .map(name -> machines.add(name, PRODUCTION))

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /// The machines that the manual speaks of. Each is a folder and three loopback ports, and a bucket is
 /// a folder. Commands run in a shared directory that holds the certificates.
-final class Machines implements AutoCloseable {
+final class PageMachines implements AutoCloseable {
 
     private static final Pattern PLACE =
             Pattern.compile(
@@ -32,7 +32,7 @@ final class Machines implements AutoCloseable {
     private final Map<String, Host> hosts = new LinkedHashMap<>();
     private final Map<String, Integer> ports = new HashMap<>();
 
-    Machines(Path directory) throws IOException {
+    PageMachines(Path directory) throws IOException {
         this.directory = directory;
         TestCluster.deleteTree(directory);
         Launcher.write(Files.createDirectories(directory.resolve("bin")).resolve("lattice"));
