@@ -2,7 +2,6 @@ package io.lattice.gateway.placement;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
