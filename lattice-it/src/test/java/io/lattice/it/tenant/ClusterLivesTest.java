@@ -127,6 +127,62 @@ class ClusterLivesTest {
     }
 
     @Test
+    void aCloneAndANodeWithABorrowedAddressWait() throws IOException {
+        start("cloned");
+        GrownCluster copy = prepare("clone", LatticeKind.growing(1, ""));
+        TestCluster drill = copy.cluster();
+        nodes.killAll();
+        for (String name : List.of("data", "wal")) {
+            Command.run(
+                            GrownCluster.LIMIT,
+                            List.of(
+                                    "cp",
+                                    "-a",
+                                    nodes.node(0).directory().resolve(name).toString(),
+                                    drill.node(0).directory().toString()))
+                    .orThrow();
+        }
+        nodes.startAll();
+        drill.startNode(0);
+        awaitLog(copy, 0, "a copy of those of the running node n1");
+        drill.kill(0);
+
+        nodes.kill(1);
+        restore(data(drill, 1), "--group=g2");
+        Path config = drill.node(1).config();
+        Files.writeString(
+                config,
+                Files.readString(config)
+                        .replace(":" + drill.node(0).raftPort(), ":" + nodes.node(0).raftPort())
+                        .replaceFirst(
+                                "(raft_address = .*):\\d+", "$1:" + nodes.node(1).raftPort()));
+        drill.startNode(1);
+        awaitLog(copy, 1, "found that no node reaches it");
+    }
+
+    @Test
+    void survivorsTakeAnOlderCatalogThatTheOperatorKeeps() throws IOException {
+        start("kept");
+        Path earlier = CLUSTERS.directory("kept-earlier");
+        restore(earlier, "--group=g1");
+        grown.createTenant("later", "g2");
+        grown.put(1, "later", "key", "kept");
+        nodes.kill(0);
+        nodes.wipe(0);
+        Files.move(earlier, data(nodes, 0));
+        nodes.startNode(0);
+        nodes.awaitReady(0);
+        awaitLog(grown, 0, "keeps that copy");
+
+        assertThat(grown.lattice("catalog", "rebuild", "--keep", "--yes").orThrow().out())
+                .contains("/clustor/v1/tenants/later");
+
+        awaitValue(grown, 0, "acme", "original");
+        grown.lattice("tenant", "create", "later", "--keep-data").orThrow();
+        awaitValue(grown, 0, "later", "kept");
+    }
+
+    @Test
     void survivorsFollowARestoredFirstGroupButNotAnEmptyOne() {
         start("emptied");
         nodes.kill(0);

@@ -13,8 +13,6 @@ import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.placement.CatalogStore;
 import io.lattice.proto.peer.CatalogCopy;
-import io.lattice.proto.peer.DisputeCatalogReply;
-import io.lattice.proto.peer.DisputeCatalogRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.Life;
 import io.lattice.proto.peer.ReadCatalogRequest;
@@ -56,10 +54,12 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     private final CatalogManifest manifest;
     private final LifeKeeper life;
     private final GroupClient groups;
+    private final CatalogDisputes disputes;
     private final Supplier<@Nullable GroupHandle> firstGroup;
 
-    /// Keeps an older response from being taken up after a newer one.
-    private final Lock reading = new ReentrantLock();
+    /// Keeps an older response from being taken up after a newer one. It is fair, because the
+    /// poll may ask for it without a pause.
+    private final Lock reading = new ReentrantLock(true);
 
     private final Thread thread = Thread.ofVirtual().name("lattice-catalog").unstarted(this::poll);
     private volatile long confirmedNanos = System.nanoTime() - FRESH.toNanos();
@@ -83,6 +83,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         this.manifest = manifest;
         this.life = life;
         this.groups = groups;
+        this.disputes = new CatalogDisputes(nodeId, manifest, groups);
         this.firstGroup = firstGroup;
     }
 
@@ -92,7 +93,8 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         service.handle(GroupsGrpc.getReadCatalogMethod(), keyspace::read);
         service.handle(GroupsGrpc.getWriteCatalogMethod(), keyspace::write);
         service.handle(GroupsGrpc.getReadLaterCopyMethod(), (request, _) -> laterCopy(request));
-        service.handle(GroupsGrpc.getDisputeCatalogMethod(), (request, _) -> hear(request));
+        service.handle(
+                GroupsGrpc.getDisputeCatalogMethod(), (request, _) -> disputes.hear(request));
         service.handle(
                 GroupsGrpc.getRebuildCatalogMethod(),
                 new CatalogRebuild(keyspace, manifest, groups)::run);
@@ -189,6 +191,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         boolean asked = false;
         try {
             while (true) {
+                long nextNanos = System.nanoTime() + POLL_PAUSE.toNanos();
                 try {
                     manifest.expireRivals();
                     GroupHandle member = firstGroup.get();
@@ -201,7 +204,10 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
                 } catch (IOException | RuntimeException e) {
                     LOG.error("the catalog cannot be followed at the moment", e);
                 }
-                asked = wanted.tryAcquire(POLL_PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+                // While the first group is away, a read is always in flight. A group that returns
+                // empty
+                // is therefore disputed as soon as it has a leader.
+                asked = wanted.tryAcquire(nextNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
                 wanted.drainPermits();
             }
         } catch (InterruptedException e) {
@@ -299,7 +305,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
                     groups.call(FIRST, GroupsGrpc.getReadCatalogMethod(), manifest.request(), left);
             requireNoStranger(response.getLife());
             if (!manifest.accept(response)) {
-                dispute(response);
+                disputes.raise(response);
                 throw RivalCopies.refusal(nodeId);
             }
             life.adopt(response.getLife());
@@ -329,44 +335,6 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
                             "lattice: found another life of the cluster at an address of group g1; allowed life "
                                     + own.getId())
                     .asRuntimeException();
-        }
-    }
-
-    /// Tells the nodes that may serve by a catalog that this node has refused it.
-    private void dispute(CatalogCopy refused) throws IOException, InterruptedException {
-        CatalogManifest.Held held = manifest.held();
-        manifest.noteRival(nodeId, held.copy());
-        Map<String, Manifest.Replica> nodes = new HashMap<>(held.manifest().nodes());
-        CatalogManifest.firstGroup(refused)
-                .members()
-                .forEach(member -> nodes.put(member.nodeId(), member));
-        nodes.remove(nodeId);
-        DisputeCatalogRequest request =
-                DisputeCatalogRequest.newBuilder()
-                        .setNodeId(nodeId)
-                        .setCopy(held.copy())
-                        .setDisputedLife(refused.getLife().getId())
-                        .build();
-        var _ =
-                groups.callAll(
-                        nodes.values(),
-                        GroupsGrpc.getDisputeCatalogMethod(),
-                        request,
-                        CallOptions.DEFAULT.withDeadline(Blocking.deadline(POLL_PAUSE)));
-    }
-
-    private DisputeCatalogReply hear(DisputeCatalogRequest request) {
-        // A dispute may arrive after the change that has settled it.
-        boolean settled =
-                !manifest.rivalNodes().contains(nodeId)
-                        && CatalogHistories.continues(manifest.held().copy(), request.getCopy());
-        try {
-            if (!settled && request.getDisputedLife().equals(life.current().getId())) {
-                manifest.noteRival(request.getNodeId(), request.getCopy());
-            }
-            return DisputeCatalogReply.getDefaultInstance();
-        } catch (IOException e) {
-            throw unreadable(e);
         }
     }
 

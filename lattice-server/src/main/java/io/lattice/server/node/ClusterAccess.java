@@ -174,8 +174,7 @@ final class ClusterAccess implements AutoCloseable {
                         .filter(group -> group.hasNode(nodeId))
                         .count();
         return lifeKeeper
-                .describe(request, NodeState.newBuilder())
-                .setProcess(copyGuard.process())
+                .describe(request, copyGuard.describe(request, NodeState.newBuilder()))
                 .setNodeId(nodeId)
                 .setUnconfirmed(manifests.isUnconfirmed())
                 .setRemembered(
@@ -197,10 +196,12 @@ final class ClusterAccess implements AutoCloseable {
     }
 
     /// Waits until no other machine has this node's place. The first group's members agree on their
-    /// addresses themselves, and need no such check.
+    /// addresses themselves, so only a copy of their directories has to wait.
     void awaitOwnPlace() throws IOException, InterruptedException {
         if (manifests.agreed() == null) {
             copyGuard.awaitOwnAddress(() -> own != null && own.tryRead());
+        } else {
+            copyGuard.awaitNoOriginal();
         }
     }
 

@@ -13,19 +13,22 @@ import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.backup.RestoredState;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps a node that was restored for a drill from taking a place in the original cluster. Such a
-/// node may have the original's configuration, and its catalog has the original's addresses.
+/// Keeps a node that was restored or cloned for a drill from taking a place in the original cluster.
+/// Such a node may have the original's configuration, and its catalog has the original's addresses.
 ///
 /// The methods block until the conflict has ended, and log it every ten seconds. Thread-safe.
 final class CopyGuard {
     private static final Logger LOG = LoggerFactory.getLogger(CopyGuard.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration CALL_BACK_TIMEOUT = TIMEOUT.plusSeconds(1);
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final Duration REMINDER = Duration.ofSeconds(10);
     private static final String DRILL =
@@ -48,9 +51,60 @@ final class CopyGuard {
         this.groups = groups;
     }
 
-    /// Returns the number by which this process recognizes its own response to a greeting.
-    long process() {
-        return process;
+    /// Adds this process to the response to a greeting, and calls the caller back if it asks for that.
+    NodeState.Builder describe(GreetRequest request, NodeState.Builder state) {
+        Manifest.Replica caller = manifests.current().nodes().get(request.getCallBack());
+        if (caller != null) {
+            state.setCalledBack(
+                    respondingAt(caller.raftAddress()).orElse(NodeState.getDefaultInstance()));
+        }
+        return state.setProcess(process);
+    }
+
+    private Optional<NodeState> respondingAt(String address) {
+        try {
+            return Optional.of(
+                    GroupsGrpc.newBlockingStub(channels.to(address))
+                            .withDeadline(Blocking.deadline(TIMEOUT))
+                            .greet(GreetRequest.getDefaultInstance()));
+        } catch (StatusRuntimeException e) {
+            LOG.debug("nothing responds at {}", address, e);
+            return Optional.empty();
+        }
+    }
+
+    /// Returns what each of the other running nodes finds when it calls this node.
+    private List<NodeState> callBacks() throws InterruptedException {
+        String nodeId = config.cluster().nodeId();
+        Map<String, Manifest.Replica> others = new HashMap<>(manifests.current().nodes());
+        others.remove(nodeId);
+        GreetRequest request = GreetRequest.newBuilder().setCallBack(nodeId).build();
+        return groups.greetAnyLife(others.values(), request, CALL_BACK_TIMEOUT).values().stream()
+                .filter(NodeState::hasCalledBack)
+                .map(NodeState::getCalledBack)
+                .toList();
+    }
+
+    /// Waits while the node runs from whose directories this member of the first group was copied.
+    /// The copy has the same life, so the other groups would accept its calls.
+    void awaitNoOriginal() throws IOException, InterruptedException {
+        if (manifests.current().groups().size() == 1
+                || RestoredState.isAnyWaiting(config.paths().dataDir())) {
+            return;
+        }
+        await(() ->
+                callBacks().stream()
+                        .filter(this::isOriginal)
+                        .findAny()
+                        .map(original ->
+                                "this node waits: found that its directories are a copy of those of the running node %s; allowed one process for each node"
+                                        .formatted(original.getNodeId())));
+    }
+
+    private boolean isOriginal(NodeState found) {
+        return found.getProcess() != process
+                && found.getNodeId().equals(config.cluster().nodeId())
+                && groups.life().admits(found.getLife());
     }
 
     /// Waits while the address at which the manifest lists this node is another machine's.
@@ -67,32 +121,34 @@ final class CopyGuard {
         });
     }
 
-    private Optional<String> addressConflict(boolean restored) {
+    private Optional<String> addressConflict(boolean restored) throws InterruptedException {
         String nodeId = config.cluster().nodeId();
         Manifest.Replica listed = manifests.current().nodes().get(nodeId);
         if (listed == null) {
             return Optional.empty();
         }
         String address = listed.raftAddress();
-        try {
-            NodeState found =
-                    GroupsGrpc.newBlockingStub(channels.to(address))
-                            .withDeadline(Blocking.deadline(TIMEOUT))
-                            .greet(GreetRequest.getDefaultInstance());
-            return found.getProcess() == process
-                    ? Optional.empty()
-                    : Optional.of(
-                            "this node waits: found another process at %s, where the cluster lists node %s; allowed only this one"
-                                    .formatted(address, nodeId));
-        } catch (StatusRuntimeException e) {
-            LOG.debug("nothing responds at this node's address", e);
-        }
+        Optional<NodeState> direct = respondingAt(address);
         // Behind NAT, a node may not reach its own address.
+        List<NodeState> found = direct.isPresent() ? List.of(direct.get()) : callBacks();
+        if (found.stream().anyMatch(node -> node.getProcess() == process)) {
+            return Optional.empty();
+        }
+        if (found.stream().anyMatch(node -> !node.getNodeId().isEmpty())) {
+            return Optional.of(
+                    "this node waits: found another process at %s, where the cluster lists node %s; allowed only this one"
+                            .formatted(address, nodeId));
+        }
         String configured = config.cluster().raftAddress().toString();
-        return restored && !configured.equals(address)
+        if (restored && !configured.equals(address)) {
+            return Optional.of(
+                    "this restored node waits: found cluster.raft_address %s; allowed %s, where the cluster lists node %s"
+                            .formatted(configured, address, nodeId));
+        }
+        return restored && !found.isEmpty()
                 ? Optional.of(
-                        "this restored node waits: found cluster.raft_address %s; allowed %s, where the cluster lists node %s"
-                                .formatted(configured, address, nodeId))
+                        "this restored node waits: found that no node reaches it at %s; allowed the machine that has the address of node %s"
+                                .formatted(address, nodeId))
                 : Optional.empty();
     }
 
