@@ -7,8 +7,10 @@ import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -19,10 +21,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param groups returns this node's member of a group, or null if it does not serve that group
 /// @param hasCatalog whether the cluster keeps a catalog of its own, which is backed up like a tenant
+/// @param withheld tests whether a group's copy of a tenant may have been superseded
 public record TenantDirectory(
         Supplier<Tenants> tenants,
         Function<String, @Nullable GroupHandle> groups,
-        BooleanSupplier hasCatalog) {
+        BooleanSupplier hasCatalog,
+        BiPredicate<String, Keyspace> withheld) {
 
     private static final int NAME_CHARS_MAX = 80;
 
@@ -50,7 +54,9 @@ public record TenantDirectory(
         List<HostedTenant> hosted = new ArrayList<>();
         for (Tenant tenant : all()) {
             GroupHandle group = groups.apply(tenant.group());
-            if (group != null && tenant.route().leadsTo(group.keyspace(tenant.keyspace()))) {
+            if (group != null
+                    && tenant.route().leadsTo(group.keyspace(tenant.keyspace()))
+                    && !withheld.test(tenant.group(), group.keyspace(tenant.keyspace()))) {
                 hosted.add(new HostedTenant(tenant, group));
             }
         }

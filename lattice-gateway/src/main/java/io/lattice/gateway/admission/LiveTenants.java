@@ -26,9 +26,6 @@ public final class LiveTenants implements Supplier<Tenants> {
     /// The moves that the manifest does not show yet, by tenant. Guarded by this.
     private final Map<String, Moved> moves = new HashMap<>();
 
-    /// The epochs of the copies that make this node withhold tenants, by group and by tenant. Guarded by this.
-    private final Map<String, Map<String, Long>> laterCopies = new HashMap<>();
-
     /// The manifest without those moves. Guarded by this.
     private Manifest latest;
 
@@ -65,16 +62,6 @@ public final class LiveTenants implements Supplier<Tenants> {
             }
         });
         moves.keySet().retainAll(moved.keySet());
-        laterCopies.keySet().retainAll(latest.groups().keySet());
-        for (Map<String, Long> epochs : laterCopies.values()) {
-            epochs.forEach((name, epoch) -> {
-                Manifest.Tenant known = latest.tenants().get(name);
-                if (known != null && known.stay().since() < epoch && !name.equals(defaultTenant)) {
-                    // The stale copy is older than this route, so the fence refuses it.
-                    moved.putIfAbsent(name, known.movedTo(known.group(), epoch));
-                }
-            });
-        }
         manifest = moved.isEmpty() ? latest : latest.withTenants(moved);
         current = new Tenants(manifest, defaultTenant, current);
     }
@@ -89,16 +76,6 @@ public final class LiveTenants implements Supplier<Tenants> {
                 && known.stay().since() < epoch
                 && (noted == null || noted.epoch < epoch)) {
             moves.put(name, new Moved(group, epoch));
-            takeUp(latest);
-        }
-    }
-
-    /// Stops serving the tenants of which a group has a later copy, until the manifest has caught up.
-    ///
-    /// @param epochs the epoch of each such copy, by tenant. It replaces what was known of the group
-    public synchronized void withhold(String group, Map<String, Long> epochs) {
-        if (!epochs.equals(laterCopies.getOrDefault(group, Map.of()))) {
-            laterCopies.put(group, Map.copyOf(epochs));
             takeUp(latest);
         }
     }

@@ -22,6 +22,7 @@ import io.lattice.statemachine.query.DataHash;
 import io.lattice.statemachine.query.DataPart;
 import io.lattice.statemachine.txn.RefusalException;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
 
 /// Serves the methods of `lattice.peer.v1.Groups` that step and describe the keyspaces of a group.
 public final class GroupHandlers {
@@ -31,14 +32,18 @@ public final class GroupHandlers {
     private static final long HASHED_BYTES_MAX = 64 << 20;
 
     private final GroupsService service;
+    private final Predicate<String> uncompared;
 
-    private GroupHandlers(GroupsService service) {
+    private GroupHandlers(GroupsService service, Predicate<String> uncompared) {
+        this.uncompared = uncompared;
         this.service = service;
     }
 
     /// Adds the handlers to the service.
-    public static void addTo(GroupsService service) {
-        GroupHandlers handlers = new GroupHandlers(service);
+    ///
+    /// @param uncompared tests whether a group's log may still serve superseded copies
+    public static void addTo(GroupsService service, Predicate<String> uncompared) {
+        GroupHandlers handlers = new GroupHandlers(service, uncompared);
         service.handle(GroupsGrpc.getStepMethod(), handlers::step);
         service.handle(GroupsGrpc.getDescribeMethod(), handlers::describe);
         service.handle(GroupsGrpc.getHashCopyMethod(), handlers::hash);
@@ -106,6 +111,7 @@ public final class GroupHandlers {
                 GroupState.newBuilder()
                         .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
                         .setFeatureLevel(group.featureLevel())
+                        .setUncompared(uncompared.test(request.getGroup()))
                         .setStoredBytes(store.quotaSize().bytes());
         for (GroupHandle.Member member : group.members()) {
             if (member.listener()) {

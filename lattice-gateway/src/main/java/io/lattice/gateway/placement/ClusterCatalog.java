@@ -9,6 +9,7 @@ import io.lattice.cp.document.Problem;
 import io.lattice.cp.manifest.AccessRules;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
@@ -55,6 +56,7 @@ public final class ClusterCatalog {
     private final CatalogStore store;
     private final GroupClient groups;
     private final AccessEdits access;
+    private final FormerNames former;
 
     /// Keeps the edits of this node from conflicting with each other.
     private final Lock editing = new ReentrantLock(true);
@@ -69,7 +71,9 @@ public final class ClusterCatalog {
         void apply(DocumentDraft draft, CatalogStore.Version seen);
     }
 
-    public ClusterCatalog(CatalogStore store, GroupClient groups, AccessEdits access) {
+    public ClusterCatalog(
+            CatalogStore store, GroupClient groups, AccessEdits access, FormerNames former) {
+        this.former = former;
         this.access = access;
         this.store = store;
         this.groups = groups;
@@ -77,6 +81,37 @@ public final class ClusterCatalog {
 
     CatalogStore.Version read() throws InterruptedException {
         return store.read();
+    }
+
+    FormerNames former() {
+        return former;
+    }
+
+    /// Compares a tenant's document with what the groups hold under its name.
+    Whereabouts locate(TenantDocument document, NameSurvey found) {
+        return locate(
+                document.getGroup(),
+                new Route(
+                        StandaloneManifest.keyspace(found.name()),
+                        document.getRoutingEpoch(),
+                        document.getSince(),
+                        document.getId()),
+                found);
+    }
+
+    /// Does the same for a manifest's route.
+    Whereabouts locate(String group, Route route, NameSurvey found) {
+        boolean reused = route.tenantId().isEmpty() && former.hasNewOwner(found.name());
+        return new Whereabouts(
+                group,
+                reused
+                        ? new Route(
+                                route.keyspace(),
+                                route.epoch(),
+                                route.since(),
+                                FormerNames.NEW_OWNER)
+                        : route,
+                found);
     }
 
     /// Stores an edit, tells the nodes, and returns the resulting documents.
@@ -329,12 +364,16 @@ public final class ClusterCatalog {
     static TenantDocument tenant(DocumentDraft draft, String name) {
         TenantDocument document = draft.tenants().get(name);
         if (document == null) {
-            throw refusal(
-                    Status.NOT_FOUND,
-                    "found the tenant %s; allowed one that `lattice tenant list` shows"
-                            .formatted(quote(name)));
+            throw unknownTenant(name);
         }
         return document;
+    }
+
+    static StatusRuntimeException unknownTenant(String name) {
+        return refusal(
+                Status.NOT_FOUND,
+                "found the tenant %s; allowed one that `lattice tenant list` shows"
+                        .formatted(quote(name)));
     }
 
     static void requireGroup(DocumentDraft draft, String group) {

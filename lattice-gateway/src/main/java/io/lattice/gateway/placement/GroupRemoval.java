@@ -3,8 +3,8 @@ package io.lattice.gateway.placement;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.proto.admin.RemoveGroupRequest;
 import io.lattice.proto.admin.RemoveGroupResponse;
@@ -12,7 +12,10 @@ import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
+import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupState;
+import io.lattice.proto.peer.NameRecord;
+import io.lattice.proto.peer.NodeState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.util.List;
 import java.util.Set;
@@ -37,15 +40,12 @@ record GroupRemoval(ClusterCatalog catalog, GroupClient groups, RemoveGroupReque
                         : names.getFirst())) {
             throw refusal("found the first group, %s; allowed any other group".formatted(name));
         }
-        if (!name.isEmpty()
-                && !documents.groups().containsKey(name)
-                && documents.nodes().values().stream()
-                        .anyMatch(node -> node.getRemovedGroup().equals(name))) {
+        if (!names.contains(name) && catalog.former().wasRemoved(NameRecord.Kind.GROUP, name)) {
             return RemoveGroupResponse.getDefaultInstance();
         }
         ClusterCatalog.requireGroup(documents, name);
         TenantListing.Survey survey = new TenantListing(catalog).survey();
-        requireDispensable(survey);
+        requireDispensable(survey, read.manifest());
         String obstacle = catalog.obstacleToIdentities(read, Set.of(name));
         if (obstacle != null) {
             throw ClusterCatalog.notUpgraded(obstacle);
@@ -54,6 +54,13 @@ record GroupRemoval(ClusterCatalog catalog, GroupClient groups, RemoveGroupReque
         for (TenantStatus tenant : survey.tenants()) {
             if (losesData(tenant)) {
                 response.addLostTenants(tenant.getName());
+                TenantDocument document = tenant.getDocument();
+                tenant.getCopiesList().stream()
+                        .filter(copy ->
+                                copy.getTenantId().equals(document.getId())
+                                        && copy.getSince() > document.getSince())
+                        .forEach(
+                                copy -> response.putMovedCopies(tenant.getName(), copy.getGroup()));
             }
         }
         if (response.getLostTenantsCount() > 0) {
@@ -71,7 +78,8 @@ record GroupRemoval(ClusterCatalog catalog, GroupClient groups, RemoveGroupReque
         return response.build();
     }
 
-    private void requireDispensable(TenantListing.Survey survey) throws InterruptedException {
+    private void requireDispensable(TenantListing.Survey survey, Manifest manifest)
+            throws InterruptedException {
         String name = request.getName();
         List<String> tenants =
                 survey.tenants().stream()
@@ -93,17 +101,28 @@ record GroupRemoval(ClusterCatalog catalog, GroupClient groups, RemoveGroupReque
                                         ", ",
                                         tenants.subList(
                                                 0, Math.min(tenants.size(), NAMED_TENANTS_MAX))));
-        // The longer timeout outlasts an election.
-        if (survey.groups().containsKey(name)
-                || !Blocking.askAll(
-                                Set.of(name),
-                                group ->
-                                        groups.describe(
-                                                group, List.of(), ClusterCatalog.CALL_TIMEOUT))
-                        .isEmpty()) {
+        if (survey.groups().containsKey(name)) {
             throw refusal(
-                    "found %s, which has a majority; allowed a group that `lattice tenant move` or `lattice tenant erase` has emptied"
+                    "found %s, which has a majority; allowed a group whose tenants `lattice tenant move` has taken away, and in which `lattice tenant list` shows no stale copy"
                             .formatted(found));
+        }
+        // The probes outlast an election. This node makes one too.
+        List<String> reaching =
+                groups
+                        .greetAnyLife(
+                                manifest.nodes().values(),
+                                GreetRequest.newBuilder().setProbedGroup(name).build(),
+                                ClusterCatalog.CALL_TIMEOUT)
+                        .values()
+                        .stream()
+                        .filter(node -> node.getReachesGroup() && !groups.isStranger(node))
+                        .map(NodeState::getNodeId)
+                        .sorted()
+                        .toList();
+        if (!reaching.isEmpty()) {
+            throw refusal(
+                    "found %s, which has a majority and responds to %s; allowed a group that no node reaches"
+                            .formatted(found, String.join(", ", reaching)));
         }
         if (!request.getLost()) {
             throw refusal(

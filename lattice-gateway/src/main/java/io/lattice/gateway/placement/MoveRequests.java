@@ -50,14 +50,22 @@ public final class MoveRequests {
         if (!isNeeded(name, document, target)) {
             return listing.show(name, document);
         }
-        KeyspaceState original = describe(name, document.getGroup());
-        KeyspaceState there = describe(name, target);
+        GroupState source = describe(name, document.getGroup());
+        KeyspaceState original = source.getKeyspaces(0);
+        KeyspaceState there = describe(name, target).getKeyspaces(0);
         NameSurvey found = catalog.survey(seen, name);
         found.groups().putAll(Map.of(document.getGroup(), original, target, there));
-        Whereabouts where = Whereabouts.of(document, found);
+        Whereabouts where = catalog.locate(document, found);
         // A move would give a stale copy the highest epoch.
         if (!where.isInPlace() || where.copyIn(target) != null) {
             throw where.refusal();
+        }
+        if (source.getUncompared()
+                && !found.groups().keySet().containsAll(documents.groupNames())) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found group %s restored or forced, and responses only from %s; allowed a move once all groups respond"
+                            .formatted(document.getGroup(), found.groups().keySet()));
         }
         requireMovable(name, where.route(), original);
         requireRoom(
@@ -96,14 +104,14 @@ public final class MoveRequests {
     }
 
     /// Returns what a group has of a tenant. Only a group with a majority responds.
-    private KeyspaceState describe(String name, String group) throws InterruptedException {
+    private GroupState describe(String name, String group) throws InterruptedException {
         GroupState state =
                 catalog.require(
                         group,
                         List.of(StandaloneManifest.keyspace(name)),
                         "a move between groups that have a majority");
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
-        return state.getKeyspaces(0);
+        return state;
     }
 
     private static void requireMovable(String name, Route route, KeyspaceState state) {

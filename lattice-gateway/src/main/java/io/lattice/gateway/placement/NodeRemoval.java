@@ -9,6 +9,7 @@ import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.peer.GroupState;
+import io.lattice.proto.peer.NameRecord;
 import io.lattice.proto.peer.NodeState;
 import java.util.Collection;
 import java.util.Comparator;
@@ -37,6 +38,9 @@ record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id, String
     RemoveNodeResponse step() throws InterruptedException {
         CatalogStore.Version seen = catalog.read();
         SortedMap<String, Manifest.Replica> nodes = seen.manifest().nodes();
+        if (!nodes.containsKey(id) && catalog.former().wasRemoved(NameRecord.Kind.NODE, id)) {
+            return RemoveNodeResponse.getDefaultInstance();
+        }
         var _ = NodeChanges.node(nodes, id);
         DocumentDraft documents = seen.draft();
         if (!isLeaving(documents, id)) {
@@ -48,7 +52,7 @@ record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id, String
                             catalog.require(
                                             group,
                                             List.of(),
-                                            "a removal from groups that have a majority")
+                                            "a removal from groups that have a majority (see docs/lost-majority.md)")
                                     .getStoredBytes());
                 }
             }

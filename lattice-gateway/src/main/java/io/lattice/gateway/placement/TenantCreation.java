@@ -187,7 +187,7 @@ public final class TenantCreation {
             throw inUse(name);
         }
         Whereabouts where =
-                Whereabouts.of(known, catalog.survey(read, name, known.getGroup(), ALLOWED));
+                catalog.locate(known, catalog.survey(read, name, known.getGroup(), ALLOWED));
         if (known.getErasing() && where.foreign().isEmpty()) {
             throw inUse(name);
         }
@@ -313,7 +313,7 @@ public final class TenantCreation {
         TenantDocument document = ClusterCatalog.tenant(read.draft(), name);
         TenantLifecycle.requireNotErasing(name, document);
         Whereabouts where =
-                Whereabouts.of(document, catalog.survey(read, name, document.getGroup(), ALLOWED));
+                catalog.locate(document, catalog.survey(read, name, document.getGroup(), ALLOWED));
         if (where.isInPlace() || !document.getMoveTo().isEmpty()) {
             return null;
         }

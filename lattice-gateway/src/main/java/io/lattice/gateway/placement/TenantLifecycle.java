@@ -154,7 +154,7 @@ public final class TenantLifecycle {
             throws InterruptedException {
         String name = found.name();
         requireUnused(name, seen);
-        Whereabouts where = Whereabouts.of(seen, found);
+        Whereabouts where = catalog.locate(seen, found);
         if (!where.foreign().isEmpty()) {
             throw where.refusal();
         }
@@ -227,9 +227,10 @@ public final class TenantLifecycle {
                 || !residence.getTenantId().equals(request.getCopy().getTenantId())) {
             throw ClusterCatalog.changedMeanwhile(name);
         }
-        if (known != null && known.getId().equals(residence.getTenantId())) {
+        if (known != null && catalog.locate(known, found).owns(request.getCopy())) {
             requireNotMoving(name, known);
-            if (group.equals(known.getGroup()) || !Whereabouts.of(known, found).isInPlace()) {
+            if (group.equals(known.getGroup()) || !catalog.locate(known, found).isInPlace()) {
+                requireDispensable(name, defaultTenant);
                 requireUnused(name, known);
                 response.setBackupWarning(
                         new ErasureBackup(catalog, groups, erasures, name, group).saveLast());

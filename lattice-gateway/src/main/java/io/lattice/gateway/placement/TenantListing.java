@@ -63,7 +63,7 @@ public final class TenantListing {
         for (int i = 0; i < names.size(); i++) {
             Manifest.Tenant tenant = Objects.requireNonNull(manifest.tenants().get(names.get(i)));
             Whereabouts where =
-                    new Whereabouts(
+                    catalog.locate(
                             tenant.group(),
                             Route.of(tenant),
                             NameSurvey.of(names.get(i), groups, i));
@@ -84,12 +84,15 @@ public final class TenantListing {
         ClusterCatalog.requireUsableName(read, name);
         TenantDocument document = read.draft().tenants().get(name);
         NameSurvey found = catalog.survey(read, name);
+        if (document == null && found.copies().isEmpty() && !found.wasUsed()) {
+            throw ClusterCatalog.unknownTenant(name);
+        }
         TenantCopies.Builder copies =
                 TenantCopies.newBuilder().addAllCheckedGroups(found.groups().keySet());
         return (document == null
                         ? copies.addAllCopies(found.copies())
                         : copies.setDocument(document)
-                                .addAllCopies(Whereabouts.of(document, found).copies()))
+                                .addAllCopies(catalog.locate(document, found).copies()))
                 .build();
     }
 
@@ -121,8 +124,8 @@ public final class TenantListing {
         return status.build();
     }
 
-    private static TenantStatus.Builder status(TenantDocument document, NameSurvey found) {
-        Whereabouts where = Whereabouts.of(document, found);
+    private TenantStatus.Builder status(TenantDocument document, NameSurvey found) {
+        Whereabouts where = catalog.locate(document, found);
         TenantStatus.Builder status =
                 TenantStatus.newBuilder()
                         .setName(found.name())

@@ -2,11 +2,9 @@ package io.lattice.gateway.placement;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Route;
 import io.lattice.proto.admin.TenantCopy;
 import io.lattice.proto.admin.TenantProblem;
-import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.keyspace.Keyspace;
@@ -21,17 +19,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param group the group that the tenant's document names
 record Whereabouts(String group, Route route, NameSurvey found) {
-    static Whereabouts of(TenantDocument document, NameSurvey found) {
-        return new Whereabouts(
-                document.getGroup(),
-                new Route(
-                        StandaloneManifest.keyspace(found.name()),
-                        document.getRoutingEpoch(),
-                        document.getSince(),
-                        document.getId()),
-                found);
-    }
-
     /// Returns whether the tenant's group has it, and no other group has a later copy.
     boolean isInPlace() {
         return isInGroup() && later() == null;

@@ -20,8 +20,10 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 
 /// A gRPC interceptor that keeps calls away from a Raft group that does not have their tenant. The
 /// state machine fences commands. This class fences everything else, at three points:
@@ -87,13 +89,25 @@ public final class TenantFence implements ServerInterceptor {
                     "lattice.inspect.v1.Inspect/Status",
                     "lattice.admin.v1.Admin/DescribeHistory");
 
+    /// The prefixes of the methods that a withheld copy still serves. Administrators need them for the repair.
+    private static final List<String> REPAIRS =
+            List.of(
+                    "lattice.admin.v1.Admin/",
+                    "lattice.inspect.v1.Inspect/Status",
+                    "etcdserverpb.Cluster/",
+                    "etcdserverpb.Maintenance/Status",
+                    "etcdserverpb.Auth/Authenticate");
+
     private final IntFunction<Keyspace> keyspaces;
+    private final Predicate<Keyspace> withheld;
     private final EndableStreams streams = new EndableStreams();
 
     /// Creates the fence of one group.
     ///
     /// @param keyspaces returns the latest state that this node has of a keyspace in the group
-    public TenantFence(IntFunction<Keyspace> keyspaces) {
+    /// @param withheld tests whether another group may have superseded a keyspace
+    public TenantFence(IntFunction<Keyspace> keyspaces, Predicate<Keyspace> withheld) {
+        this.withheld = withheld;
         this.keyspaces = keyspaces;
     }
 
@@ -121,6 +135,7 @@ public final class TenantFence implements ServerInterceptor {
         Keyspace state = keyspaces.apply(route.keyspace());
         FencedCall<Q, A> fenced = new FencedCall<>(call, route, READS.contains(method));
         if (!route.leadsTo(state)
+                || withholds(state, call)
                 || (state.residence().getState() == Residence.State.FROZEN
                         && headers.containsKey(REPEATED))) {
             fenced.close(FENCED, new Metadata());
@@ -149,6 +164,12 @@ public final class TenantFence implements ServerInterceptor {
         };
     }
 
+    private boolean withholds(Keyspace state, ServerCall<?, ?> call) {
+        return withheld.test(state)
+                && REPAIRS.stream()
+                        .noneMatch(call.getMethodDescriptor().getFullMethodName()::startsWith);
+    }
+
     private final class FencedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final Route route;
 
@@ -164,7 +185,8 @@ public final class TenantFence implements ServerInterceptor {
         }
 
         boolean hasLeft() {
-            return !route.leadsTo(keyspaces.apply(route.keyspace()));
+            Keyspace state = keyspaces.apply(route.keyspace());
+            return !route.leadsTo(state) || withholds(state, this);
         }
 
         @Override

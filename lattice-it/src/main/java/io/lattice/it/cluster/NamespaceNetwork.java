@@ -81,8 +81,7 @@ public final class NamespaceNetwork implements TestNetwork {
     public void cutFromPeers(int index) {
         for (int other = 0; other < nodes; other++) {
             if (other != index) {
-                drop(index, address(other));
-                drop(other, address(index));
+                cut(index, other);
             }
         }
     }
@@ -91,6 +90,12 @@ public final class NamespaceNetwork implements TestNetwork {
     public void cutFromAll(int index) {
         cutFromPeers(index);
         drop(index, host(OUTSIDE));
+    }
+
+    /// Silently drops all packets between two nodes.
+    public void cut(int index, int other) {
+        drop(index, address(other));
+        drop(other, address(index));
     }
 
     private void drop(int from, String to) {

@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.NamespaceNetwork;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.CreateTenantRequest;
 import io.lattice.proto.admin.TenantName;
 import io.lattice.proto.admin.UpdateTenantRequest;
@@ -20,6 +23,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -34,6 +38,8 @@ class GroupRecoveryTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
     private static final Pattern ADVISED = Pattern.compile("`lattice ([^`]+)`");
+
+    private static final int NAMESPACES = 62;
 
     private GrownCluster grown;
     private TestCluster cluster;
@@ -234,7 +240,15 @@ class GroupRecoveryTest {
         cluster.kill(2);
         awaitValue(1, "acme", "later");
         assertThat(lattice("node remove n3").orThrow().out()).contains("is removed");
-        assertThat(lattice("node remove n3").orThrow().out()).contains("no node n3");
+        lattice("node remove n3").orThrow();
+        for (String mistyped :
+                List.of(
+                        "node remove n33",
+                        "group remove g22",
+                        "tenant erase acne --yes",
+                        "tenant erase acne --data-in g2 --yes")) {
+            assertThatThrownBy(lattice(mistyped)::orThrow).hasMessageContaining("found the");
+        }
 
         assertThat(lattice("tenant erase acme --data-in g2 --yes").err()).contains("in use");
         lattice("backup now").orThrow();
@@ -243,6 +257,148 @@ class GroupRecoveryTest {
         lattice(advised("acme", 1) + " --from=" + backup).orThrow();
         lattice("tenant resume acme").orThrow();
         awaitValue(0, "acme", "later");
+    }
+
+    private void restoreFirstGroup(Path directory) {
+        List<String> command = new ArrayList<>(Tools.lattice());
+        command.addAll(
+                List.of(
+                        "backup",
+                        "restore",
+                        "--from=" + backup,
+                        "--group=g1",
+                        "--data-dir=" + directory.resolve("data")));
+        Command.run(GrownCluster.LIMIT, command).orThrow();
+    }
+
+    private void awaitStatus(String text) {
+        grown.await("the status says " + text, () -> lattice("status --json").out().contains(text));
+    }
+
+    @Test
+    void aRestoredGroupWaitsForTheGroupsThatMayHaveItsTenants() throws IOException {
+        start("restored", 2);
+        create("stayed", "g1", "old");
+        grown.put(0, "default", "k", "old");
+        lattice("backup now").orThrow();
+        Path image = CLUSTERS.directory("restored-image");
+        restoreFirstGroup(image);
+        grown.move("default", "g2");
+        grown.put(0, "default", "k", "new");
+
+        cluster.killAll();
+        cluster.startNode(0);
+        awaitValue(0, "stayed", "old");
+
+        putBack(0, image);
+        cluster.startNode(0);
+        awaitStatus("lattice group remove g2 --lost");
+        cluster.kill(0);
+        cluster.startNode(0);
+        awaitStatus("lattice group remove g2 --lost");
+        assertThatThrownBy(() -> grown.put(0, "default", "k", "lost"))
+                .hasMessageContaining("UNAVAILABLE");
+        lattice("group remove g2 --lost --yes").orThrow();
+        awaitValue(0, "default", "old");
+
+        putBack(0, image);
+        Files.delete(cluster.node(1).directory().resolve("data/CATALOG"));
+        cluster.startNode(0);
+        cluster.startNode(1);
+        awaitValue(0, "stayed", "old");
+        assertUnserved(1, "default");
+        lattice(advised("default", 0)).orThrow();
+        awaitValue(0, "default", "new");
+    }
+
+    @Test
+    void aGroupThatIsCutOffDuringMovesIsGivenUpAndLearnsThatFromAnyNode() {
+        start("cut-off", 3);
+        create("inside", "g2", "saved");
+        create("coming", "g2", "saved");
+        create("going", "g1", "saved");
+        for (int i = 0; i < 16; i++) {
+            grown.put(0, i % 2 == 0 ? "coming" : "going", "large" + i, "x".repeat(1 << 20));
+        }
+        lattice("backup now").orThrow();
+        grown.startMove("coming", "g1");
+        grown.startMove("going", "g2");
+        cluster.pause(1);
+
+        // The advice depends on how far the moves have come.
+        ADVISED.matcher(lattice("group remove g2 --lost --yes").orThrow().out())
+                .results()
+                .map(advice -> advice.group(1))
+                .forEach(advice ->
+                        lattice(advice.startsWith("backup") ? advice + " --from=" + backup : advice)
+                                .orThrow());
+
+        for (String tenant : List.of("inside", "coming", "going")) {
+            awaitValue(2, tenant, "saved");
+            grown.put(2, tenant, "k", "later");
+        }
+        awaitStatus("Node n2 was in the removed group g2");
+        cluster.kill(0);
+        cluster.resume(1);
+        grown.await(
+                "n2 drops the group",
+                () -> cluster.process(1).logText().contains("group g2 is closed"));
+        assertUnserved(1, "inside");
+    }
+
+    @Test
+    void aGroupThatAnyNodeReachesIsNotLost() {
+        NamespaceNetwork network = NamespaceNetwork.create(NAMESPACES, 3);
+        grown =
+                GrownCluster.start(
+                        CLUSTERS,
+                        new TestCluster.Plan(
+                                LatticeKind.growing(1, ""),
+                                3,
+                                CLUSTERS.directory("reached"),
+                                false,
+                                0,
+                                network),
+                        1);
+        cluster = grown.cluster();
+        grown.createGroup("g2", 1);
+        create("acme", "g2", "v");
+
+        network.cut(0, 1);
+
+        assertThat(lattice("group remove g2 --lost --yes").err()).contains("responds to n3");
+        awaitValue(2, "acme", "v");
+    }
+
+    private void restartWithTables(String base, Map<String, String> identities) throws IOException {
+        StringBuilder text = new StringBuilder(base);
+        identities.forEach((name, identity) ->
+                text.append(
+                        "[tenants.tenant.%s]\nidentities = [\"%s\"]\n".formatted(name, identity)));
+        cluster.kill(0);
+        Files.writeString(cluster.node(0).config(), text);
+        restart(0);
+    }
+
+    @Test
+    void aNameWithoutAnIdReturnsWithItsDataOnlyForItsFormerClients() throws IOException {
+        grown = GrownCluster.start(CLUSTERS, "tables", 1, 1, "");
+        cluster = grown.cluster();
+        String base = Files.readString(cluster.node(0).config());
+        Map<String, String> first =
+                Map.of("back", "a", "reused", "b", "given", "c", "rotated", "d");
+        restartWithTables(base, first);
+        first.keySet().forEach(name -> grown.put(0, name, "k", "old"));
+
+        restartWithTables(base, Map.of("rotated", "e"));
+        restartWithTables(base, Map.of("back", "a", "reused", "x", "given", "y", "rotated", "e"));
+
+        assertUnserved(0, "reused");
+        awaitStatus("belongs to another owner");
+        lattice(advised("given", 1)).orThrow();
+        lattice(advised("reused", 0) + " --yes").orThrow();
+        lattice(advised("reused", 0)).orThrow();
+        first.keySet().forEach(name -> awaitValue(0, name, name.equals("reused") ? "" : "old"));
     }
 
     @Test
@@ -269,6 +425,16 @@ class GroupRecoveryTest {
                                         .addPeerURLs("http://" + cluster.node(1).host() + ":1")
                                         .build()))
                 .hasMessageContaining("in group g2");
+        List<String> shrink = new ArrayList<>(Tools.lattice());
+        shrink.addAll(
+                List.of(
+                        "resize",
+                        "--shrink-from=2",
+                        "--endpoints=" + cluster.clientUrl(0),
+                        "--peer-urls=http://%s:%d"
+                                .formatted(cluster.node(0).host(), cluster.node(0).raftPort())));
+        assertThatThrownBy(Command.run(GrownCluster.LIMIT, shrink)::orThrow)
+                .hasMessageContainingAll("the cluster refuses", "`lattice node remove n2`");
         assertThat(lattice("node remove n2 --to n3").err()).contains("outside group g2");
         lattice("node remove n2 --to n1").orThrow();
         grown.await("n2 is removed", () -> members.memberRemove(remove).hasHeader());

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// @param directories exactly two directories
 record IdentityFile(List<Path> directories) {
     /// The local copies of the manifest and the catalog, which a node has before its first group.
-    private static final List<String> EARLIER_FILES = List.of("MANIFEST", "CATALOG", "LISTED");
+    private static final List<String> EARLIER_FILES =
+            List.of("MANIFEST", "CATALOG", "LISTED", "NAMES");
 
     private static final String NAME = "IDENTITY";
     private static final String SCRATCH_NAME = NAME + ".tmp";

@@ -13,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Asks the other nodes for their [SeenIdentities], so that a new node, or one that was down, learns
-/// of the revocations that no document has. It runs on a virtual thread.
+/// of the revocations that no document has. It learns of the former tenants in their
+/// [SeenNames] likewise. It runs on a virtual thread.
 public final class IdentityExchange implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityExchange.class);
     private static final Duration PAUSE = Duration.ofSeconds(2);
@@ -23,6 +24,7 @@ public final class IdentityExchange implements AutoCloseable {
 
     private final String nodeId;
     private final SeenIdentities seen;
+    private final SeenNames names;
     private final LiveTenants tenants;
     private final GroupClient groups;
     private final Set<String> heard = new HashSet<>();
@@ -30,9 +32,14 @@ public final class IdentityExchange implements AutoCloseable {
             Thread.ofVirtual().name("lattice-identities").unstarted(this::poll);
 
     public IdentityExchange(
-            String nodeId, SeenIdentities seen, LiveTenants tenants, GroupClient groups) {
+            String nodeId,
+            SeenIdentities seen,
+            SeenNames names,
+            LiveTenants tenants,
+            GroupClient groups) {
         this.nodeId = nodeId;
         this.seen = seen;
+        this.names = names;
         this.tenants = tenants;
         this.groups = groups;
     }
@@ -68,6 +75,9 @@ public final class IdentityExchange implements AutoCloseable {
         GreetRequest request = GreetRequest.newBuilder().setRemembered(true).build();
         for (NodeState node : groups.greetAnyLife(nodes.values(), request, PAUSE).values()) {
             heard.add(node.getNodeId());
+            if (!groups.isStranger(node) && names.learn(node.getFormerTenantsList())) {
+                tenants.refresh();
+            }
             if (!groups.isStranger(node) && seen.learn(node.getRemembered())) {
                 tenants.refresh();
             }

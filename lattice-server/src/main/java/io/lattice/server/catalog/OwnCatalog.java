@@ -22,7 +22,6 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -215,20 +214,13 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         }
     }
 
-    /// Reads the catalog. While the first group is away, takes up the latest copy among the members of
-    /// this node's other groups instead, so that a revocation holds on all of them.
+    /// Reads the catalog. While the first group is away, takes up the latest copy among the other
+    /// nodes instead, so that a revocation or a group's removal holds on all of them.
     private void catchUp() throws IOException, InterruptedException {
         if (tryRead() || !manifest.rivals().isEmpty()) {
             return;
         }
-        Map<String, Manifest.Replica> peers = new HashMap<>();
-        manifest.current()
-                .groups()
-                .forEach((name, group) -> {
-                    if (!name.equals(FIRST) && group.hasNode(nodeId)) {
-                        group.members().forEach(member -> peers.put(member.nodeId(), member));
-                    }
-                });
+        Map<String, Manifest.Replica> peers = manifest.current().nodes();
         peers.remove(nodeId);
         CallOptions timed = CallOptions.DEFAULT.withDeadline(Blocking.deadline(POLL_PAUSE));
         for (CatalogCopy copy :

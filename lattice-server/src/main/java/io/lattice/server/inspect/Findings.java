@@ -2,6 +2,7 @@ package io.lattice.server.inspect;
 
 import io.grpc.Status;
 import io.lattice.cp.cache.CacheState;
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.admin.TenantProblem;
@@ -298,6 +299,7 @@ final class Findings {
             }
         }
 
+        checkOtherGroups(report);
         String state = report.getManifestState();
         if (state.equals(CacheState.STALE.toString())
                 || state.equals(CacheState.EXPIRED.toString())) {
@@ -321,6 +323,28 @@ final class Findings {
                             .formatted(node),
                     "Its log names the errors.");
         }
+    }
+
+    private void checkOtherGroups(NodeReport report) {
+        report.getAwaitedGroupsMap()
+                .forEach((group, other) ->
+                        problem(
+                                "Group %s was restored, forced or joined, and withholds its tenants until group %s confirms that none has moved there."
+                                        .formatted(group, other),
+                                other.equals(StandaloneManifest.GROUP)
+                                        ? "Bring group g1 back. See docs/lost-majority.md."
+                                        : "Bring group %1$s back. If it is lost, or this cluster is a drill's copy, run `lattice group remove %1$s --lost` here."
+                                                .formatted(other)));
+        report.getRemovedGroupsMap()
+                .forEach((node, group) -> {
+                    if (down.contains(node)) {
+                        warning(
+                                "Node %s was in the removed group %s. If it has been cut off since before the removal, it may still accept writes there, which are lost."
+                                        .formatted(node, group),
+                                "Reconnect it, or make sure that it is stopped. If it is gone for good, run `lattice node remove %s`."
+                                        .formatted(node));
+                    }
+                });
     }
 
     /// Only an administrator gets the problems, which compare all groups.

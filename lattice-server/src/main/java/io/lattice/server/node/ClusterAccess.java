@@ -19,11 +19,12 @@ import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.placement.AccessEdits;
 import io.lattice.gateway.placement.ClusterCatalog;
 import io.lattice.gateway.placement.ErasureRecorder;
+import io.lattice.gateway.placement.FormerNames;
 import io.lattice.gateway.placement.GroupMoves;
-import io.lattice.gateway.placement.StaleCopies;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.NameRecord;
 import io.lattice.proto.peer.NodeState;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
@@ -36,11 +37,15 @@ import io.lattice.server.catalog.IdentityExchange;
 import io.lattice.server.catalog.LifeKeeper;
 import io.lattice.server.catalog.OwnCatalog;
 import io.lattice.server.catalog.SeenIdentities;
+import io.lattice.server.catalog.SeenNames;
+import io.lattice.server.catalog.StaleCopies;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.keyspace.FeatureLevel;
+import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -54,11 +59,13 @@ import org.slf4j.LoggerFactory;
 final class ClusterAccess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterAccess.class);
     private static final Duration BALANCE_PAUSE = Duration.ofSeconds(5);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
 
     private final LatticeConfig config;
     private final Manifests manifests;
     private final LiveTenants tenants;
     private final SeenIdentities seen;
+    private final SeenNames seenNames;
     private final IdentityExchange exchange;
     private final ClusterLife life;
     private final LifeKeeper lifeKeeper;
@@ -70,7 +77,7 @@ final class ClusterAccess implements AutoCloseable {
     private final @Nullable OwnCatalog own;
     private final ClusterCatalog catalog;
     private final AdminParts parts;
-    private final StaleCopies staleCopies;
+    private final @Nullable StaleCopies staleCopies;
     private final Thread balancing =
             Thread.ofVirtual().name("lattice-balance").unstarted(this::balance);
 
@@ -84,6 +91,7 @@ final class ClusterAccess implements AutoCloseable {
             Manifests manifests,
             LiveTenants tenants,
             SeenIdentities seen,
+            SeenNames seenNames,
             NodeIdentities nodes,
             ClusterLife life,
             @Nullable PeerTls tls,
@@ -106,7 +114,8 @@ final class ClusterAccess implements AutoCloseable {
                         client);
         this.copyGuard = new CopyGuard(config, manifests.source(), channels, client);
         this.seen = seen;
-        this.exchange = new IdentityExchange(cluster.nodeId(), seen, tenants, client);
+        this.seenNames = seenNames;
+        this.exchange = new IdentityExchange(cluster.nodeId(), seen, seenNames, tenants, client);
         CatalogManifest copy = manifests.catalog();
         this.own =
                 copy == null
@@ -121,10 +130,18 @@ final class ClusterAccess implements AutoCloseable {
                 new ClusterCatalog(
                         own != null ? own : Objects.requireNonNull(manifests.controlPlane()),
                         client,
-                        new AccessEdits(tenants, nodes, config.tenants().defaultTenant()));
-        this.staleCopies = new StaleCopies(catalog, manifests.source(), tenants);
+                        new AccessEdits(tenants, nodes, config.tenants().defaultTenant()),
+                        seenNames);
+        this.staleCopies =
+                copy == null || own == null
+                        ? null
+                        : new StaleCopies(config.paths().dataDir(), copy, own, client);
         TenantDirectory directory =
-                new TenantDirectory(tenants, this::served, () -> copy != null && copy.hasCatalog());
+                new TenantDirectory(
+                        tenants,
+                        this::served,
+                        () -> copy != null && copy.hasCatalog(),
+                        this::withholds);
         this.parts =
                 AdminParts.of(
                         directory,
@@ -137,7 +154,7 @@ final class ClusterAccess implements AutoCloseable {
                         catalog,
                         erasures,
                         config.tenants().defaultTenant());
-        GroupHandlers.addTo(service);
+        GroupHandlers.addTo(service, this::isUncompared);
         if (own != null) {
             own.addTo(service);
         } else {
@@ -181,12 +198,43 @@ final class ClusterAccess implements AutoCloseable {
                         request.getRemembered()
                                 ? seen.undocumented()
                                 : AccessDocument.getDefaultInstance())
+                .addAllFormerTenants(
+                        request.getRemembered()
+                                ? seenNames.gone(NameRecord.Kind.TENANT)
+                                : List.of())
+                .setReachesGroup(reaches(request.getProbedGroup()))
                 .setFeatureLevel(FeatureLevel.own())
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
                 .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))
                 .addAllClientUrls(
                         config.cluster().clientUrls().stream().map(URI::toString).toList())
                 .build();
+    }
+
+    private boolean reaches(String group) throws InterruptedException {
+        return !group.isEmpty()
+                && !Blocking.askAll(
+                                Set.of(group),
+                                name -> client.describe(name, List.of(), PROBE_TIMEOUT))
+                        .isEmpty();
+    }
+
+    private boolean isUncompared(String group) {
+        return staleCopies != null && staleCopies.isUncompared(group);
+    }
+
+    /// Returns whether another group may have superseded a group's copy of a tenant.
+    boolean withholds(String group, Keyspace copy) {
+        return staleCopies != null && staleCopies.withholds(group, copy);
+    }
+
+    /// Returns the groups whose silence keeps this node from serving a group.
+    Set<String> awaitedBy(String group) {
+        return staleCopies == null ? Set.of() : staleCopies.awaitedBy(group);
+    }
+
+    FormerNames formerNames() {
+        return seenNames;
     }
 
     /// Lets other nodes reach this node's groups, as each of them becomes ready.
@@ -214,6 +262,9 @@ final class ClusterAccess implements AutoCloseable {
 
     /// Records that this node has opened its member of a group.
     void noteOpen(Placement placement, GroupMember member) {
+        if (staleCopies != null) {
+            staleCopies.noteLog(placement.group(), member.logId());
+        }
         lifeKeeper.noteLog(
                 placement.group(),
                 member.logId(),
@@ -227,10 +278,13 @@ final class ClusterAccess implements AutoCloseable {
         if (own != null) {
             own.start();
             tenants.refresh();
+        }
+        if (staleCopies != null) {
             staleCopies.start();
         }
         lifeKeeper.start();
         seen.startSaving();
+        seenNames.startSaving();
         if (!config.grpc().insecure()) {
             exchange.start();
         }
@@ -292,7 +346,9 @@ final class ClusterAccess implements AutoCloseable {
     @Override
     public void close() {
         balancing.interrupt();
-        staleCopies.close();
+        if (staleCopies != null) {
+            staleCopies.close();
+        }
         lifeKeeper.close();
         exchange.close();
         if (own != null) {

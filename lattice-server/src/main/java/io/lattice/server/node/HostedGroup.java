@@ -233,7 +233,7 @@ final class HostedGroup {
                                 config.tenants().defaultTenant()),
                         node.passwords(),
                         pools);
-        this.fence = new TenantFence(raft::keyspace);
+        this.fence = new TenantFence(raft::keyspace, copy -> node.access().withholds(name, copy));
         this.moves = node.access().movesOf(name, raft, spaceKeeper::isOver);
         this.placing =
                 new PeriodicTask(

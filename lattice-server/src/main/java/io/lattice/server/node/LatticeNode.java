@@ -47,6 +47,7 @@ import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.backup.shipping.ErasureMarker;
 import io.lattice.server.catalog.SeenIdentities;
+import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.config.GrpcListener;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BuildVersion;
@@ -143,7 +144,10 @@ public final class LatticeNode {
         }
         this.manifests = Manifests.open(config, certificates);
         SeenIdentities seen = new SeenIdentities(config.paths().dataDir(), manifests.source());
-        this.tenants = new LiveTenants(seen::update, config.tenants().defaultTenant());
+        SeenNames names = new SeenNames(config.paths().dataDir(), config.tenants().defaultTenant());
+        this.tenants =
+                new LiveTenants(
+                        () -> names.update(seen.update()), config.tenants().defaultTenant());
         NodeIdentities nodes = new NodeIdentities(tenants);
         PeerTls dialing = RaftMapping.guardedTls(config.cluster(), peerTls, nodes);
         this.backup =
@@ -154,6 +158,7 @@ public final class LatticeNode {
                         manifests,
                         tenants,
                         seen,
+                        names,
                         nodes,
                         life,
                         dialing,
@@ -402,7 +407,7 @@ public final class LatticeNode {
                 new NodeViews(
                         admission,
                         load,
-                        new NodeReports(config, groups, manifests, access.adminParts(), observer));
+                        new NodeReports(config, groups, manifests, access, observer));
         return Stream.concat(
                         EtcdServices.API.stream()
                                 .map(router::route)

@@ -19,6 +19,7 @@ import io.lattice.proto.inspect.NodeReportRequest;
 import io.lattice.proto.inspect.TenantReport;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
+import io.lattice.proto.peer.NameRecord;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.catalog.CatalogManifest;
@@ -65,6 +66,7 @@ final class NodeReports implements NodeViews.Source {
     private final LatticeConfig config;
     private final HostedGroups groups;
     private final Manifests manifests;
+    private final ClusterAccess access;
     private final AdminParts parts;
     private final NodeObserver observer;
 
@@ -72,12 +74,13 @@ final class NodeReports implements NodeViews.Source {
             LatticeConfig config,
             HostedGroups groups,
             Manifests manifests,
-            AdminParts parts,
+            ClusterAccess access,
             NodeObserver observer) {
         this.config = config;
         this.groups = groups;
         this.manifests = manifests;
-        this.parts = parts;
+        this.access = access;
+        this.parts = access.adminParts();
         this.observer = observer;
     }
 
@@ -121,6 +124,10 @@ final class NodeReports implements NodeViews.Source {
         }
         if (viewer.isAdministrator()) {
             report.setOpenToUnlisted(isOpenToUnlisted());
+            for (NameRecord removed : access.formerNames().gone(NameRecord.Kind.GROUP)) {
+                removed.getHoldersList()
+                        .forEach(node -> report.putRemovedGroups(node, removed.getName()));
+            }
             File data = config.paths().dataDir().toFile();
             report.setDiskBytes(data.getTotalSpace()).setFreeBytes(data.getUsableSpace());
         }
@@ -138,6 +145,9 @@ final class NodeReports implements NodeViews.Source {
         for (Probe probe : probes) {
             GroupReport group = group(probe);
             report.addGroups(group);
+            access.awaitedBy(group.getName()).stream()
+                    .findFirst()
+                    .ifPresent(other -> report.putAwaitedGroups(group.getName(), other));
             if (group.getConfirmed()) {
                 addMissingTenants(report, viewer, probe.group(), manifest);
             }

@@ -6,12 +6,9 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Mixin;
 
 /// Implements `lattice group create`.
 @Command(
@@ -21,16 +18,7 @@ import picocli.CommandLine.Parameters;
 final class GroupCreateCommand extends AdminCommand {
     private static final Duration WAIT_MAX = Duration.ofMinutes(1);
 
-    @Parameters(paramLabel = "GROUP", description = "The group's name.")
-    private String group = "";
-
-    @Option(
-            names = "--nodes",
-            paramLabel = "NODE",
-            split = ",",
-            required = true,
-            description = "Its voters, usually three.")
-    private List<String> nodes = new ArrayList<>();
+    @Mixin private GroupVoters voters = new GroupVoters();
 
     GroupCreateCommand(Map<String, String> environment) {
         super(environment);
@@ -38,8 +26,9 @@ final class GroupCreateCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
+        String group = voters.group();
         CreateGroupRequest request =
-                CreateGroupRequest.newBuilder().setName(group).addAllNodes(nodes).build();
+                CreateGroupRequest.newBuilder().setName(group).addAllNodes(voters.nodes()).build();
         GroupStatus status = cluster.admin(admin -> admin.createGroup(request));
         long end = System.nanoTime() + WAIT_MAX.toNanos();
         while (!status.getReady()) {

@@ -60,6 +60,12 @@ final class GroupRemoveCommand extends AdminCommand {
                 out -> {
                     out.printf("lattice: group %s is removed%n", group);
                     for (String tenant : result.getLostTenantsList()) {
+                        if (result.containsMovedCopies(tenant)) {
+                            out.printf(
+                                    "lattice: tenant %1$s was moving, and its copy in group %2$s waits for `lattice tenant create %1$s --keep-data --group %2$s`%n",
+                                    tenant, result.getMovedCopiesOrThrow(tenant));
+                            continue;
+                        }
                         out.printf(
                                 "lattice: tenant %1$s has lost its data, and waits in group %2$s for `lattice backup restore --tenant %1$s --into %1$s` with --from and the backup's location%n",
                                 tenant, result.getTo());

@@ -1,11 +1,9 @@
 package io.lattice.server.tenants;
 
-import io.lattice.proto.admin.NodeStatus;
 import io.lattice.proto.admin.RemoveNodeRequest;
 import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -36,20 +34,10 @@ final class NodeRemoveCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        List<String> known =
-                describe(cluster).getNodesList().stream().map(NodeStatus::getId).toList();
-        RemoveNodeResponse done = RemoveNodeResponse.getDefaultInstance();
-        if (!known.contains(node)) {
-            say(
-                    done,
-                    "there is no node %s to remove: the cluster has %s"
-                            .formatted(node, String.join(", ", known)));
-            return;
-        }
         RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setId(node).setTo(to).build();
         RemoveNodeResponse response;
         do {
-            response = unlessGone(cluster, admin -> admin.removeNode(request), done);
+            response = cluster.admin(admin -> admin.removeNode(request));
         } while (waitsFor(response.getWaitingFor()));
         say(
                 response,
