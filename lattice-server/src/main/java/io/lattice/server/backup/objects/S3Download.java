@@ -24,6 +24,10 @@ final class S3Download extends InputStream {
     /// client checks.
     private final long expectedBytes;
 
+    /// The last byte to ask for, or empty for the object's end.
+    private final String rangeEnd;
+
+    /// The position in the object.
     private long receivedBytes;
 
     /// Begins the download.
@@ -31,6 +35,31 @@ final class S3Download extends InputStream {
         this.calls = calls;
         this.content = calls.run(s3 -> get(s3, calls, null));
         this.expectedBytes = Objects.requireNonNullElse(content.response().contentLength(), 0L);
+        this.rangeEnd = "";
+    }
+
+    /// Begins to download the bytes from `start` until before `end`. The caller reads no more than those.
+    S3Download(S3Calls calls, long start, long end) throws IOException {
+        this.calls = calls;
+        this.receivedBytes = start;
+        this.expectedBytes = end;
+        this.rangeEnd = Long.toString(end - 1);
+        this.content = calls.run(s3 -> get(s3, calls, range()));
+        try {
+            seek();
+        } catch (IOException e) {
+            content.abort();
+            throw e;
+        }
+    }
+
+    /// Returns the object's size if the server offers ranges of it, and otherwise 0.
+    long rangedBytes() {
+        return "bytes".equals(content.response().acceptRanges()) ? expectedBytes : 0;
+    }
+
+    private String range() {
+        return "bytes=" + receivedBytes + "-" + rangeEnd;
     }
 
     private static ResponseInputStream<GetObjectResponse> get(
@@ -86,7 +115,11 @@ final class S3Download extends InputStream {
 
     private void resume() throws IOException {
         content.abort();
-        content = calls.runOnce(s3 -> get(s3, calls, "bytes=" + receivedBytes + "-"));
+        content = calls.runOnce(s3 -> get(s3, calls, range()));
+        seek();
+    }
+
+    private void seek() throws IOException {
         String range = content.response().contentRange();
         if (range == null) {
             // A server may ignore the range and send the whole object.

@@ -92,7 +92,7 @@ final class S3Store implements ObjectStore {
     @Override
     public InputStream open(String path) throws IOException {
         try {
-            return new S3Download(calls("read", keyOf(path)));
+            return RangedDownload.open(calls("read", keyOf(path)));
         } catch (IOException e) {
             throw S3Failures.hasCode(e, "NoSuchKey")
                     ? new BadObjectException(path, "is missing", e)

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 
 /// Writes an object to a bucket. An object that fits into one part takes one request, and a larger
-/// one becomes a multipart upload. All parts but the last are equal, as some servers demand.
+/// one becomes a multipart upload. All parts but the last are equal, as some servers demand,
+/// unless an object of unknown size exceeds 24 GiB.
 ///
 /// An upload holds one part in memory, and one more for each permit that it takes to send a part in
 /// the background. If no permit is free, the writer sends the part itself.
@@ -29,12 +30,19 @@ final class S3Upload extends Upload {
 
     private static final int PART_BYTES_MAX = 16 << 20;
 
+    /// An object of unknown size gets larger parts after this many, so that it can have 122 GiB.
+    private static final int SMALL_PARTS = 5_000;
+
+    private static final int LATE_PART_BYTES = 20 << 20;
+
     private final S3Writes writes;
     private final Semaphore background;
     private final List<CompletedPart> sent = new ArrayList<>();
     private final Queue<Task<CompletedPart>> sending = new ArrayDeque<>();
     private PartBuffer buffer = new PartBuffer();
-    private int partBytes = PART_BYTES_MIN;
+
+    /// The announced size, or 0.
+    private long expectedBytes;
 
     /// The multipart upload that has begun and is not complete.
     private @Nullable String uploadId;
@@ -50,8 +58,19 @@ final class S3Upload extends Upload {
     @Override
     public void expect(long bytes) {
         if (uploadId == null) {
-            partBytes = Math.clamp(bytes / PARTS_PLANNED, partBytes, PART_BYTES_MAX);
+            expectedBytes = Math.max(expectedBytes, bytes);
         }
+    }
+
+    /// Returns the size of the part that follows a number of parts.
+    static int partBytes(long expectedBytes, int partsBefore) {
+        return expectedBytes == 0 && partsBefore >= SMALL_PARTS
+                ? LATE_PART_BYTES
+                : Math.clamp(expectedBytes / PARTS_PLANNED, PART_BYTES_MIN, PART_BYTES_MAX);
+    }
+
+    private int partBytes() {
+        return partBytes(expectedBytes, sent.size() + sending.size());
     }
 
     @Override
@@ -59,12 +78,12 @@ final class S3Upload extends Upload {
         Objects.checkFromIndexSize(offset, length, bytes.length);
         requireWritable();
         for (int done = 0; done < length; ) {
-            if (buffer.size() == partBytes) {
+            if (buffer.size() == partBytes()) {
                 writable = false;
                 sendPart();
                 writable = true;
             }
-            int count = Math.min(length - done, partBytes - buffer.size());
+            int count = Math.min(length - done, partBytes() - buffer.size());
             buffer.append(bytes, offset + done, count);
             done += count;
         }
@@ -114,7 +133,7 @@ final class S3Upload extends Upload {
             throw writes.calls()
                     .failure(
                             "the object needs more than %d parts of %d bytes"
-                                    .formatted(PARTS_MAX, partBytes));
+                                    .formatted(PARTS_MAX, partBytes()));
         }
         if (uploadId == null) {
             uploadId = writes.begin();

@@ -8,7 +8,7 @@ import java.io.OutputStream;
 public abstract class Upload extends OutputStream {
 
     /// Announces an upper estimate of the object's size, before its first megabyte is written.
-    /// Without it, an object in a bucket can have 48 GiB. It does not block.
+    /// Without it, an object in a bucket can have 122 GiB. It does not block.
     public void expect(long bytes) {}
 
     /// Makes the object visible and durable. If this fails, the object may exist nevertheless.

@@ -6,15 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +64,45 @@ class S3TransferTest {
         assertThat(store.open("object")).hasContent("halftime");
         assertThat(server.requests.getLast()).contains("Range: bytes=4-");
         assertThat(warnings.getFirst()).contains("broke off after 4 bytes", "trying again");
+    }
+
+    @Test
+    void aLargeObjectIsFetchedAheadInRangesThatResume() throws IOException {
+        String object = "0123456".repeat(2 << 20);
+        CompletableFuture<Void> lastRange = new CompletableFuture<>();
+        ObjectStore store =
+                serve((request, client) -> {
+                    Matcher range = Pattern.compile("bytes=(\\d+)-(\\d+)").matcher(request);
+                    if (!range.find()) {
+                        respond(client, "200 OK\r\nAccept-Ranges: bytes", object);
+                        return;
+                    }
+                    int start = Integer.parseInt(range.group(1));
+                    int last = Integer.parseInt(range.group(2));
+                    respond(
+                            client,
+                            "206 Partial\r\nContent-Range: bytes %d-%d/*".formatted(start, last),
+                            object.substring(start, start == 8 << 20 ? start + 5 : last + 1));
+                    if (last == object.length() - 1) {
+                        lastRange.complete(null);
+                    }
+                });
+
+        try (InputStream in = store.open("object")) {
+            in.skipNBytes(5 << 20);
+            assertThat(lastRange).succeedsWithin(Duration.ofMinutes(1));
+            assertThat(
+                            Arrays.mismatch(
+                                    in.readAllBytes(),
+                                    object.substring(5 << 20).getBytes(StandardCharsets.UTF_8)))
+                    .isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void anObjectOfUnknownSizeCanHave122GiB() {
+        assertThat(IntStream.range(0, 10_000).mapToLong(part -> S3Upload.partBytes(0, part)).sum())
+                .isGreaterThan(122L << 30);
     }
 
     @Test
