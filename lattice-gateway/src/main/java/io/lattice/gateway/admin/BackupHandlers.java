@@ -13,12 +13,15 @@ import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.ClusterLife;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Instant;
+import java.util.List;
 
 /// Serves the calls about backups and imports for the tenants that this node hosts. They reach it
 /// through [GroupsService], from this node's [AdminService] or from another node's.
@@ -112,10 +115,32 @@ public final class BackupHandlers {
     private ImportState importHistory(ImportRequest request, Deadline deadline)
             throws InterruptedException {
         HostedTenant tenant = upgraded(request.getTenant());
+        if (request.getSetbacksCount() > ClockSetbacks.COUNT_MAX) {
+            throw Status.INVALID_ARGUMENT
+                    .withDescription(
+                            "lattice: setbacks: found %d; allowed at most %d"
+                                    .formatted(request.getSetbacksCount(), ClockSetbacks.COUNT_MAX))
+                    .asRuntimeException();
+        }
         Command step = tenant.tenant().route().command().setImportStep(request.getStep()).build();
         Residence before = tenant.state().residence();
         Outcome.Applied applied = Blocking.propose(tenant.group(), step, deadline);
         Residence after = (Residence) applied.response();
+        // An arriving tenant's mark cannot be changed. After a failure here, the importer repeats
+        // the step.
+        if (request.getSetbacksCount() > 0 && after.getState() == Residence.State.SERVING) {
+            var _ =
+                    Blocking.await(
+                            tenant.changeMark(mark -> {
+                                List<ClockSetback> all =
+                                        ClockSetbacks.joined(
+                                                request.getSetbacksList(), mark.getSetbacksList());
+                                return mark.clearSetbacks()
+                                        .addAllSetbacks(all)
+                                        .setRequests(mark.getRequests() + 1);
+                            }),
+                            deadline);
+        }
         if (hasAdvanced(before, after)) {
             imports.note(request.getTenant());
         }

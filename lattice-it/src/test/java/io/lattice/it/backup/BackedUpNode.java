@@ -1,8 +1,10 @@
 package io.lattice.it.backup;
 
 import com.google.protobuf.ByteString;
+import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TenantChannels;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
@@ -45,6 +47,19 @@ record BackedUpNode(TestCluster cluster) {
         identities = ["copy"]
         """
                 .formatted(folder, moreBackupKeys);
+    }
+
+    /// Starts a cluster of one node with some sections of a configuration.
+    static BackedUpNode start(Clusters clusters, String name, String sections) {
+        return new BackedUpNode(clusters.plain(name, new LatticeKind(sections), 1));
+    }
+
+    /// Restores a backup into a data directory.
+    static Command.Result restoreTo(Path data, Path folder, String... options) {
+        List<String> command =
+                commandLine("backup", "restore", "--from", folder, "--data-dir", data);
+        command.addAll(List.of(options));
+        return Command.run(LIMIT, command);
     }
 
     static List<String> commandLine(Object... arguments) {

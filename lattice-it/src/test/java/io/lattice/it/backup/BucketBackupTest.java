@@ -140,6 +140,8 @@ class BucketBackupTest {
         }
         assertThat(loadedClasses(cluster)).contains("FolderStore").doesNotContain(SDK);
 
+        String saved = content(cluster);
+        cluster.killAll();
         try (S3Client client = server.client();
                 Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -154,7 +156,7 @@ class BucketBackupTest {
                                 "--from=s3://%s/copy".formatted(S3Server.BUCKET),
                                 "--s3-endpoint=" + server.endpoint(),
                                 "--s3-credentials=" + server.credentials()))
-                .isEqualTo(content(cluster));
+                .isEqualTo(saved);
     }
 
     /// The SDK reads these variables from the process, so this takes a process of its own.

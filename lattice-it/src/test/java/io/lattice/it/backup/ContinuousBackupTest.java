@@ -2,6 +2,8 @@ package io.lattice.it.backup;
 
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
+import static io.lattice.it.backup.BackedUpNode.restoreTo;
+import static io.lattice.it.backup.BackedUpNode.start;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -31,6 +33,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,27 +44,15 @@ class ContinuousBackupTest {
 
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    private static BackedUpNode start(String name, Path folder, String moreKeys, int nodes) {
-        return new BackedUpNode(
-                CLUSTERS.plain(
-                        name, new LatticeKind(BackedUpNode.sections(folder, moreKeys)), nodes));
-    }
-
     private static String restoreAll(TestCluster cluster, Path folder, String... options) {
         cluster.killAll();
         String printed = "";
         for (int i = 0; i < cluster.size(); i++) {
             cluster.wipe(i);
-            List<String> command =
-                    BackedUpNode.commandLine(
-                            "backup",
-                            "restore",
-                            "--from",
-                            folder,
-                            "--data-dir",
-                            cluster.node(i).directory().resolve("data"));
-            command.addAll(List.of(options));
-            printed = Command.run(LIMIT, command).orThrow().out();
+            printed =
+                    restoreTo(cluster.node(i).directory().resolve("data"), folder, options)
+                            .orThrow()
+                            .out();
         }
         cluster.startAll();
         return printed;
@@ -70,7 +61,7 @@ class ContinuousBackupTest {
     @Test
     void allTenantsComeBackAsTheyWereAtASecond() {
         Path folder = CLUSTERS.directory("whole-backup");
-        BackedUpNode node = start("whole", folder, "", 1);
+        BackedUpNode node = start(CLUSTERS, "whole", BackedUpNode.sections(folder, ""));
         node.put("default", "k", "first");
         node.put("acme", "large", "x".repeat(5_000));
         assertThat(node.run("backup", "now").orThrow().out())
@@ -141,7 +132,7 @@ class ContinuousBackupTest {
     @Tag("faults")
     void anErasedTenantComesBackOnlyWhenItIsAskedFor() {
         Path folder = CLUSTERS.directory("erased-backup");
-        BackedUpNode node = start("erased", folder, "", 1);
+        BackedUpNode node = start(CLUSTERS, "erased", BackedUpNode.sections(folder, ""));
         node.put("default", "k", "kept");
         node.put("acme", "k", "of the first owner");
         // This gives the cluster a catalog, which the second restore needs.
@@ -199,7 +190,7 @@ class ContinuousBackupTest {
         Path link = CLUSTERS.directory("erasure-link");
         Path folder = Files.createDirectories(CLUSTERS.directory("erasure-backup"));
         Files.createSymbolicLink(link, folder);
-        BackedUpNode node = start("erasure", link, "", 1);
+        BackedUpNode node = start(CLUSTERS, "erasure", BackedUpNode.sections(link, ""));
         for (String tenant : List.of("acme", "copy")) {
             node.put(tenant, "k", "v");
             node.awaitSaved(tenant);
@@ -280,7 +271,7 @@ class ContinuousBackupTest {
     @Test
     void etcdRestoresTheOutputAndAnUnzippedBase() throws IOException {
         Path folder = CLUSTERS.directory("output-backup");
-        BackedUpNode node = start("output", folder, "", 1);
+        BackedUpNode node = start(CLUSTERS, "output", BackedUpNode.sections(folder, ""));
         node.put("default", "k", "one");
         String timeline = node.awaitSaved("default").getMark().getTimeline();
         node.put("default", "k", "two");
@@ -324,7 +315,8 @@ class ContinuousBackupTest {
         Path link = CLUSTERS.directory("link");
         Path folder = Files.createDirectories(CLUSTERS.directory("gap-backup"));
         Files.createSymbolicLink(link, folder);
-        BackedUpNode node = start("gap", link, "hold_max = \"8s\"", 1);
+        BackedUpNode node =
+                start(CLUSTERS, "gap", BackedUpNode.sections(link, "hold_max = \"8s\""));
         node.put("default", "k", "saved");
         node.awaitSaved("default");
 
@@ -383,7 +375,8 @@ class ContinuousBackupTest {
     @Tag("faults")
     void anEmptiedFolderGetsANewBaseAndOldBasesArePruned() throws IOException {
         Path folder = CLUSTERS.directory("pruned-backup");
-        BackedUpNode node = start("pruned", folder, "retention = \"2s\"", 1);
+        BackedUpNode node =
+                start(CLUSTERS, "pruned", BackedUpNode.sections(folder, "retention = \"2s\""));
         node.put("default", "k", "v");
         BackupMark first = node.awaitSaved("default").getMark();
         Path segment =
@@ -405,7 +398,11 @@ class ContinuousBackupTest {
     void aHoldIsGivenUpBeforeItFillsTheQuota() throws IOException {
         Path link = CLUSTERS.directory("quota-link");
         Files.createSymbolicLink(link, Files.createDirectories(CLUSTERS.directory("quota-backup")));
-        BackedUpNode node = start("quota", link, "[limits]\nbackend_quota_bytes = 4194304", 1);
+        BackedUpNode node =
+                start(
+                        CLUSTERS,
+                        "quota",
+                        BackedUpNode.sections(link, "[limits]\nbackend_quota_bytes = 4194304"));
         node.put("default", "k", "v");
         node.awaitSaved("default");
         point(link, node.cluster().node(0).config());
@@ -463,7 +460,7 @@ class ContinuousBackupTest {
     void anUnmountedShareFailsTheBackupAndCostsNoGap() throws IOException {
         Path folder = CLUSTERS.directory("share");
         Path unmounted = CLUSTERS.directory("unmounted-share");
-        BackedUpNode node = start("shared", folder, "", 1);
+        BackedUpNode node = start(CLUSTERS, "shared", BackedUpNode.sections(folder, ""));
         node.put("default", "k", "saved");
         node.awaitSaved("default");
 
@@ -537,6 +534,10 @@ class ContinuousBackupTest {
                 .contains("clock had jumped");
         assertThat(node.run("undo", "--to", "30m ago", "--dry-run").orThrow().out())
                 .contains("return to revision 5 ", "again with --to-revision 5");
+
+        node.run("backup", "restore", "--from", folder, "--into=copy").orThrow();
+        assertThat(node.run("undo", "--tenant=copy", "--to", hidden, "--dry-run").err())
+                .contains("clock had jumped");
     }
 
     @Test
@@ -583,7 +584,7 @@ class ContinuousBackupTest {
     @Tag("faults")
     void aBaseThatIsCutShortIsReplaced() throws IOException {
         Path folder = CLUSTERS.directory("cut-backup");
-        BackedUpNode node = start("cut", folder, "", 1);
+        BackedUpNode node = start(CLUSTERS, "cut", BackedUpNode.sections(folder, ""));
         node.put("default", "k", "v");
         Path timeline =
                 folder.resolve("default")
@@ -599,19 +600,40 @@ class ContinuousBackupTest {
 
         assertThat(node.status("default").getMark().getGaps()).isOne();
         output(folder, 2).orThrow();
-        awaitNextSecond();
-        assertThat(
-                        lattice(
-                                        "backup",
-                                        "restore",
-                                        "--from",
-                                        folder,
-                                        "--at",
-                                        awaitNextSecond(),
-                                        "--output",
-                                        CLUSTERS.directory("late.db"))
-                                .orThrow()
-                                .err())
+    }
+
+    @Test
+    @Tag("faults")
+    void anIdleTimeIsRestoredAndATimeAfterAFailureIsRefused() throws IOException {
+        Path folder = CLUSTERS.directory("late-backup");
+        BackedUpNode node = start(CLUSTERS, "late", BackedUpNode.sections(folder, ""));
+        node.put("default", "k", "idle");
+        node.put("acme", "k", "saved");
+        node.awaitSaved("default");
+        node.awaitSaved("acme");
+        Path away = Files.move(folder.resolve("acme"), CLUSTERS.directory("late-acme"));
+        node.await(
+                "acme",
+                "the backup fails",
+                found -> found.getState() == TenantBackup.State.FAILING);
+        node.put("acme", "k", "unsaved");
+        String at = "--at=" + awaitNextSecond().plusSeconds(3);
+        Await.until(
+                "the idle tenant is restored without a warning",
+                LIMIT,
+                () -> {
+                    Command.Result idle =
+                            restoreTo(CLUSTERS.directory("idle-" + UUID.randomUUID()), folder, at);
+                    return idle.exit() == 0 && !idle.err().contains("--at");
+                });
+        node.cluster().killAll();
+        Files.move(away, folder.resolve("acme"));
+
+        Path data = CLUSTERS.directory("late-data");
+        assertThat(restoreTo(data, folder, at).err())
+                .contains("the backup of tenant acme covers", "--allow-older");
+        assertThat(restoreTo(data, folder, at, "--allow-older").orThrow().err())
                 .contains("before --at");
+        restoreTo(CLUSTERS.directory("late-now"), folder, "--at=now").orThrow();
     }
 }

@@ -2,6 +2,7 @@ package io.lattice.it.backup;
 
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
+import static io.lattice.it.backup.BackedUpNode.restoreTo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -77,11 +78,58 @@ class OldDisksTest {
         Files.move(away, folder);
         node.run("backup", "now").orThrow();
 
+        assertThat(node.run("backup", "status").err()).contains("--take-over");
+        assertThat(restoreTo(CLUSTERS.directory("undecided"), folder).err())
+                .contains("side by side");
+        node.run("backup", "now", "--take-over").orThrow();
         Map<String, String> now = timelines(node);
         assertThat(TENANTS)
                 .filteredOn(tenant -> now.get(tenant).equals(timelines.get(tenant)))
                 .containsExactly("idle");
         lattice("backup", "verify", "--from", folder).orThrow();
+    }
+
+    @Test
+    void anIdleClusterNoticesItsCloneAndRestoresRefuseToChoose() {
+        Path folder = CLUSTERS.directory("cloned-backup");
+        String sections = BackedUpNode.sections(folder, "");
+        BackedUpNode original = BackedUpNode.start(CLUSTERS, "original", sections);
+        original.put("default", "k", "shared");
+        original.awaitSaved("default");
+        original.cluster().killAll();
+        BackedUpNode clone =
+                new BackedUpNode(
+                        CLUSTERS.prepare(
+                                TestCluster.Plan.plain(
+                                        new LatticeKind(sections),
+                                        1,
+                                        CLUSTERS.directory("clone"))));
+        for (String disk : List.of("data", "wal")) {
+            copy(
+                    original.cluster().node(0).directory().resolve(disk),
+                    clone.cluster().node(0).directory());
+        }
+        original.cluster().startAll();
+        clone.cluster().startAll();
+
+        clone.put("default", "k", "of the clone");
+
+        for (BackedUpNode node : List.of(original, clone)) {
+            node.await(
+                    "default",
+                    "the other writer is noticed",
+                    found ->
+                            found.getRestorable()
+                                    && found.getMark().getConflict().contains("--take-over"));
+        }
+        clone.cluster().killAll();
+        Path data = CLUSTERS.directory("chosen");
+        assertThat(restoreTo(data, folder).err()).contains("side by side");
+        original.run("backup", "now", "--take-over").orThrow();
+        original.awaitSaved("default");
+        assertThat(restoreTo(data, folder, "--tenant=default", "--revision=3").err())
+                .contains("side by side");
+        assertThat(restoreTo(data, folder).orThrow().out()).contains("default at revision 2");
     }
 
     private static Map<String, String> timelines(BackedUpNode node) {

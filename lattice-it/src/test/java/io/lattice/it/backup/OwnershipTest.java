@@ -2,6 +2,8 @@ package io.lattice.it.backup;
 
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
+import static io.lattice.it.backup.BackedUpNode.restoreTo;
+import static io.lattice.it.backup.BackedUpNode.start;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -24,10 +26,6 @@ class OwnershipTest {
 
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    private static BackedUpNode start(String name, String sections) {
-        return new BackedUpNode(CLUSTERS.plain(name, new LatticeKind(sections), 1));
-    }
-
     /// Restores a cluster that has the backup's folder as its own location, and does not start it.
     private static BackedUpNode restore(String name, Path folder, String... options) {
         TestCluster cluster =
@@ -36,27 +34,12 @@ class OwnershipTest {
                                 new LatticeKind(BackedUpNode.sections(folder, "")),
                                 1,
                                 CLUSTERS.directory(name)));
-        List<String> command =
-                BackedUpNode.commandLine(
-                        "backup",
-                        "restore",
-                        "--from",
-                        folder,
-                        "--data-dir",
-                        cluster.node(0).directory().resolve("data"));
-        command.addAll(List.of(options));
-        Command.run(LIMIT, command).orThrow();
+        restoreTo(cluster.node(0).directory().resolve("data"), folder, options).orThrow();
         return new BackedUpNode(cluster);
     }
 
     private static Command.Result newest(Path folder) {
-        return lattice(
-                "backup",
-                "restore",
-                "--from",
-                folder,
-                "--data-dir",
-                CLUSTERS.directory("newest-" + UUID.randomUUID()));
+        return restoreTo(CLUSTERS.directory("newest-" + UUID.randomUUID()), folder);
     }
 
     private static List<Path> tenantFiles(Path folder) throws IOException {
@@ -72,7 +55,10 @@ class OwnershipTest {
         Path folder = CLUSTERS.directory("copied-backup");
         // The default interval gives an overloaded owner the most time to deny a claim.
         BackedUpNode original =
-                start("copied", BackedUpNode.sections(folder, "").replace("\"1s\"", "\"10s\""));
+                start(
+                        CLUSTERS,
+                        "copied",
+                        BackedUpNode.sections(folder, "").replace("\"1s\"", "\"10s\""));
         original.put("acme", "k", "saved");
         original.awaitSaved("acme");
         List<Path> before = tenantFiles(folder);
@@ -85,7 +71,7 @@ class OwnershipTest {
         drill.run("tenant", "erase", "acme", "--yes").orThrow();
         assertThat(drill.run("backup", "now").err()).contains("was still running");
         drill.cluster().killAll();
-        BackedUpNode empty = start("empty", BackedUpNode.sections(folder, ""));
+        BackedUpNode empty = start(CLUSTERS, "empty", BackedUpNode.sections(folder, ""));
         empty.put("acme", "k", "one");
         empty.put("acme", "k", "two");
         assertThat(empty.run("backup", "now").err()).contains("was not restored from it");
@@ -101,7 +87,7 @@ class OwnershipTest {
     @Test
     void anOwnerThatWasAwayGetsItsLocationBack() {
         Path folder = CLUSTERS.directory("away-backup");
-        BackedUpNode original = start("away", BackedUpNode.sections(folder, ""));
+        BackedUpNode original = start(CLUSTERS, "away", BackedUpNode.sections(folder, ""));
         original.put("default", "k", "saved");
         String timeline = original.awaitSaved("default").getMark().getTimeline();
         BackedUpNode drill = restore("successor", folder);
@@ -131,7 +117,7 @@ class OwnershipTest {
     @Test
     void aTimelineOfAVersionWithoutOwnersIsLoudUntilATakeOver() throws IOException {
         Path folder = CLUSTERS.directory("rival-backup");
-        BackedUpNode node = start("rival", BackedUpNode.sections(folder, ""));
+        BackedUpNode node = start(CLUSTERS, "rival", BackedUpNode.sections(folder, ""));
         node.put("default", "k", "saved");
         node.awaitSaved("default");
         Files.createFile(
@@ -148,12 +134,13 @@ class OwnershipTest {
     }
 
     @Test
-    void aSuccessorWithoutTheKeyringWritesNothing() throws IOException {
+    void aSuccessorWithoutTheKeyringOrOfAVersionWithoutOwnersWritesNothing() throws IOException {
         Path folder = CLUSTERS.directory("secret-backup");
         Path keyring = CLUSTERS.directory("keyring");
         lattice("keyring", "add", keyring).orThrow();
         BackedUpNode original =
                 start(
+                        CLUSTERS,
                         "secret",
                         BackedUpNode.sections(
                                 folder, "[encryption]\nkeyring_path = \"%s\"".formatted(keyring)));
@@ -173,13 +160,16 @@ class OwnershipTest {
         assertThat(lattice("backup", "verify", "--from", folder).out())
                 .contains("a key is missing")
                 .doesNotContain("DAMAGED");
-        plain.run("backup", "now", "--accept-change").orThrow();
+        assertThat(plain.run("backup", "now", "--accept-change").err())
+                .contains("cannot say whether it is still running", "--take-over");
+        assertThat(tenantFiles(folder)).isEqualTo(before);
+        plain.run("backup", "now", "--accept-change", "--take-over").orThrow();
     }
 
     @Test
     void aReusedNameGetsNoFormerDataEvenWithoutTheErasureMark() throws IOException {
         Path folder = CLUSTERS.directory("reused-backup");
-        BackedUpNode node = start("reused", BackedUpNode.sections(folder, ""));
+        BackedUpNode node = start(CLUSTERS, "reused", BackedUpNode.sections(folder, ""));
         node.put("acme", "k", "former");
         node.awaitSaved("acme");
         node.run("tenant", "suspend", "acme").orThrow();
@@ -219,5 +209,22 @@ class OwnershipTest {
                         "--former-owner")
                 .orThrow();
         assertThat(node.get("acme", "k")).isEqualTo("former");
+    }
+
+    @Test
+    void aSuccessorThatStopsWhileItWaitsSavesItsWrites() {
+        Path folder = CLUSTERS.directory("brief-backup");
+        BackedUpNode original = start(CLUSTERS, "lost", BackedUpNode.sections(folder, ""));
+        original.put("default", "k", "saved");
+        original.awaitSaved("default");
+        original.cluster().killAll();
+        BackedUpNode successor = restore("brief", folder);
+        successor.cluster().startAll();
+
+        successor.put("default", "k", "last");
+        successor.cluster().process(0).signal("TERM");
+        successor.cluster().process(0).awaitExit(LIMIT);
+
+        assertThat(newest(folder).orThrow().out()).contains("default at revision 3");
     }
 }

@@ -14,6 +14,8 @@ import io.lattice.it.watch.WatchRecorder;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.mvccpb.KeyValue;
 import java.io.IOException;
@@ -247,7 +249,13 @@ class ConsoleTest {
         open("keys?folder=/registry/minions/");
         browser.click("button", "Delete all keys");
         browser.see("It has 20 keys");
-        data.put("/registry/minions/late", "v");
+        long lease =
+                LeaseGrpc.newBlockingStub(cluster.client(1).channel())
+                        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
+                        .getID();
+        cluster.client(1)
+                .kv(60)
+                .put(GrownCluster.putOf("/registry/minions/late", "v").setLease(lease).build());
         browser.click("dialog button", "Delete 20 keys");
         browser.see("keys were added after the count");
         browser.click("dialog button", "Delete 21 keys");
@@ -257,6 +265,8 @@ class ConsoleTest {
         open("changes?prefix=/registry/minions/");
         browser.see("deleted 21 keys");
         browser.click(".revisions button", "Undo");
+        browser.see("20 keys: deleted, to be restored");
+        browser.click("dialog button", "Include leased keys");
         browser.see("21 keys: deleted, to be restored");
         browser.screenshot(SCREENSHOTS.resolve("undo.png"));
         browser.click("dialog button", "Write 21 keys");

@@ -110,7 +110,12 @@ final class Edits implements AutoCloseable {
         try {
             dropPlan();
             Plan made =
-                    new Undo(cluster, new Prefix(query.getPrefix()), workDirectory, Progress.NONE)
+                    new Undo(
+                                    cluster,
+                                    new Prefix(query.getPrefix()),
+                                    query.getIncludeLeased(),
+                                    workDirectory,
+                                    Progress.NONE)
                             .plan(new Goal.Reverse(query.getRevision()), null, null);
             plan = made;
             return made.summary().toBuilder().setId(++planId).build();

@@ -3,6 +3,7 @@ package io.lattice.statemachine.mvcc;
 import io.lattice.proto.store.ClockSetback;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The times that [TimeMarks] cannot map to revisions. Marks never go backwards, so a leader whose
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// the slower clock has shown, and grows while it lasts.
 public final class ClockSetbacks {
     /// With more setbacks than this, the two oldest are merged.
-    static final int COUNT_MAX = 32;
+    public static final int COUNT_MAX = 32;
 
     /// How far a setback is recorded in advance. It is extended when half of that is left.
     static final long ADVANCE_SECONDS = 600;
@@ -56,11 +57,21 @@ public final class ClockSetbacks {
                         .build();
         boolean lasts = !extended.isEmpty() && extended.getLast().getMarkedSecond() == markedSecond;
         extended.add(lasts ? merged(extended.removeLast(), present) : present);
-        if (extended.size() > COUNT_MAX) {
-            ClockSetback oldest = extended.removeFirst();
-            extended.set(0, merged(oldest, extended.getFirst()));
+        return bounded(extended);
+    }
+
+    /// Returns the setbacks of an imported history, followed by those that were recorded since.
+    public static List<ClockSetback> joined(List<ClockSetback> imported, List<ClockSetback> own) {
+        return bounded(Stream.concat(imported.stream(), own.stream()).distinct().toList());
+    }
+
+    private static List<ClockSetback> bounded(List<ClockSetback> setbacks) {
+        List<ClockSetback> kept = new ArrayList<>(setbacks);
+        while (kept.size() > COUNT_MAX) {
+            ClockSetback oldest = kept.removeFirst();
+            kept.set(0, merged(oldest, kept.getFirst()));
         }
-        return extended;
+        return kept;
     }
 
     private static ClockSetback merged(ClockSetback earlier, ClockSetback later) {

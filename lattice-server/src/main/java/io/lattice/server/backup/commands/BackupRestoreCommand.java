@@ -76,6 +76,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
     private @Nullable String at;
 
     @Option(
+            names = "--allow-older",
+            description =
+                    "With --at: take the last saved state of a tenant whose backup ends before that time.")
+    private boolean allowOlder;
+
+    @Option(
             names = "--revision",
             paramLabel = "N",
             description = "The state right after this revision.")
@@ -165,6 +171,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
         if (dataDirectory == null && (singleGroup || !groups.isEmpty() || !skipped.isEmpty())) {
             throw misused("--group, --single-group and --skip-tenant go with --data-dir only");
         }
+        if (allowOlder && at == null) {
+            throw misused("--allow-older goes with --at only");
+        }
         if (source.file() != null && (into == null || at != null || revision != null)) {
             throw misused(
                     "--from: found a file; allowed a folder or a bucket. A snapshot goes with --into alone, or with lattice snapshot restore");
@@ -182,7 +191,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             return new RestoreTarget.Revision(revision);
         }
         try {
-            return at == null
+            return at == null || at.strip().equalsIgnoreCase("now")
                     ? new RestoreTarget.Latest()
                     : new RestoreTarget.Time(
                             Moments.parse(at, ZonedDateTime.now(LocalZone.of(environment))));
@@ -191,10 +200,14 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
     }
 
+    private Archive open() throws IOException {
+        return source.open(environment).with(options.selection().allowingOlder(allowOlder));
+    }
+
     private List<String> toDirectory(Path directory, RestoreTarget target, Progress progress)
             throws IOException {
         DataDirectory.requireUsable(directory);
-        try (Archive archive = source.open(environment).with(options.selection())) {
+        try (Archive archive = open()) {
             DirectoryRestore.Choice choice =
                     new DirectoryRestore.Choice(
                             revision != null || timelineId != null
@@ -215,7 +228,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     "--output: found %s; allowed a new file in a directory that exists"
                             .formatted(file));
         }
-        try (Archive archive = source.open(environment).with(options.selection())) {
+        try (Archive archive = open()) {
             String name = archive.onlyTenant(tenant);
             TenantArchive saved = archive.tenant(name);
             Restore restore = saved.plan(timelineId, target, progress);
@@ -250,7 +263,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                         TenantRestore.ofSnapshot(
                                 file, source.workDirectory(environment), importer, progress);
             } else {
-                try (Archive archive = source.open(environment).with(options.selection())) {
+                try (Archive archive = open()) {
                     String saved = archive.onlyTenant(tenant);
 
                     arriving =

@@ -92,6 +92,10 @@ final class DirectoryRestore {
                                                 BackupRestoreCommand.describe(restore, bump),
                                                 group,
                                                 directory))));
+        if (archive.owners().owner().isEmpty()) {
+            report.add(
+                    "the backup names no owner, so a restored cluster writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
+        }
         return report;
     }
 
@@ -235,7 +239,8 @@ final class DirectoryRestore {
                                 .formatted(name));
             }
         } else {
-            doubt = found.saved.formerOwnership(restore);
+            // The check reads later timelines, which may be damaged.
+            doubt = archive.selection().formerOwner() ? null : found.saved.formerOwnership(restore);
         }
         if (doubt != null && !archive.selection().formerOwner()) {
             String advice = ". Add --former-owner to give that data to whoever has the name now";

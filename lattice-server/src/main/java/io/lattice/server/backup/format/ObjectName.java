@@ -40,6 +40,9 @@ public sealed interface ObjectName {
     record Segment(long sequence, long first, long revision, long second, int random)
             implements ObjectName {
 
+        /// The random parts from here on are those of stopping nodes, which cannot record anything.
+        public static final int UNRECORDED_MIN = 0x7000_0000;
+
         /// Returns whether this segment begins where another object ends.
         public boolean follows(ObjectName earlier) {
             return earlier.sequence() == sequence - 1 && earlier.revision() == first - 1;

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -110,13 +111,28 @@ public final class TenantFolder {
     ///
     /// @param life empty if it is not known
     public TimelineId begin(ObjectStore store, String life) throws IOException {
+        return begin(store, life, Map.of());
+    }
+
+    /// Does the same for a timeline that branches off before the end of another, so that the two overlap.
+    ///
+    /// @param forks the last shared sequence, by the id of the other timeline
+    public TimelineId begin(ObjectStore store, String life, Map<String, Long> forks)
+            throws IOException {
         List<TimelineId> used = new ArrayList<>(timelines);
         erasures().forEach(erasure -> used.add(erasure.timeline()));
         TimelineId next = new TimelineId(tenant, TimelineId.idAfter(used));
         for (TimelineId other : timelines) {
             ObjectName last = Timeline.last(store, other, end(other, next));
             if (last != null) {
-                var _ = Notes.write(store, tenant, "ended", other.id(), last.sequence(), next.id());
+                var _ =
+                        Notes.write(
+                                store,
+                                tenant,
+                                "ended",
+                                other.id(),
+                                forks.getOrDefault(other.id(), last.sequence()),
+                                next.id());
             }
         }
         addLife(store, next, life);

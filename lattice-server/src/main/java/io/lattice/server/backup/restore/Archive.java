@@ -31,6 +31,7 @@ public final class Archive implements Closeable {
     private final ObjectStore store;
     private final Path workDirectory;
     private final Selection selection;
+    private final CoveredTimes coveredTimes;
 
     /// The owners at the first use. Guarded by this.
     private @Nullable Owners owners;
@@ -47,6 +48,7 @@ public final class Archive implements Closeable {
         this.store = store;
         this.workDirectory = workDirectory;
         this.selection = selection;
+        this.coveredTimes = new CoveredTimes(store);
     }
 
     /// Returns an archive over the same store that follows an operator's decisions.
@@ -68,6 +70,10 @@ public final class Archive implements Closeable {
 
     public Selection selection() {
         return selection;
+    }
+
+    CoveredTimes coveredTimes() {
+        return coveredTimes;
     }
 
     /// Returns the location's owners, which are listed once.
@@ -200,6 +206,7 @@ public final class Archive implements Closeable {
     }
 
     Restore plan(Timeline timeline, Point point) throws IOException {
+        Chain.requireOneWriter(store, timeline, point.sequence());
         Restore restore = new Restore(store, timeline, point);
         restore.requirePlan();
         return restore;

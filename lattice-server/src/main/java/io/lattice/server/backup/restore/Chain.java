@@ -1,12 +1,15 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Provenance;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +17,37 @@ import org.jspecify.annotations.Nullable;
 /// Finds the segments that lead to a place in a timeline, by following predecessors backwards.
 final class Chain {
 
+    /// One cluster numbers its attempts at a segment consecutively, from a random start.
+    private static final int ATTEMPTS_MAX = 1 << 20;
+
     private Chain() {}
+
+    /// Checks that the segments with a sequence are attempts of one cluster. Two clones that write at
+    /// the same moment notice each other only when one of them writes again.
+    static void requireOneWriter(ObjectStore store, Timeline timeline, long sequence)
+            throws IOException {
+        List<ObjectName.Segment> recorded =
+                Timeline.only(ObjectName.Segment.class, timeline.at(sequence)).stream()
+                        .filter(name ->
+                                name.random() >= 0
+                                        && name.random() < ObjectName.Segment.UNRECORDED_MIN)
+                        .sorted(Comparator.comparingInt(ObjectName::random))
+                        .toList();
+        if (recorded.isEmpty()) {
+            return;
+        }
+        ObjectName.Segment one = recorded.getFirst();
+        ObjectName.Segment other = recorded.getLast();
+        // A version without lives does not number its attempts.
+        if (other.random() - one.random() > ATTEMPTS_MAX
+                && !Provenance.of(store, timeline.id(), one).life().isEmpty()
+                && !Provenance.of(store, timeline.id(), other).life().isEmpty()) {
+            throw new BadObjectException(
+                    timeline.id().path(one),
+                    "and %s were written side by side by two copies of one cluster. Restore --revision %d, or move the unwanted copy's segment out of the backup"
+                            .formatted(other, Math.min(one.first(), other.first()) - 1));
+        }
+    }
 
     /// Returns the segments after a start up to and including `last`, oldest first. The first of
     /// them does not pass `isFirst` if a link is missing.

@@ -7,6 +7,7 @@ import io.lattice.proto.admin.ImportState;
 import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.client.EtcdClient;
@@ -47,6 +48,7 @@ public final class Importer {
     private long partRevision;
 
     private ImportState state = ImportState.getDefaultInstance();
+    private List<ClockSetback> setbacks = List.of();
 
     /// Creates an importer that does not know the tenant's state yet.
     public Importer(EtcdClient cluster, String tenant) {
@@ -216,6 +218,11 @@ public final class Importer {
         clearPart();
     }
 
+    /// Sets the jumps of the source's clocks, which the tenant gets when this importer opens it.
+    void carry(List<ClockSetback> ofSource) {
+        setbacks = ofSource;
+    }
+
     /// Lets the tenant serve clients. If another process is importing, it waits for a boundary. If none
     /// comes, it drops the changes of a standby's unfinished revision.
     ///
@@ -247,7 +254,12 @@ public final class Importer {
     }
 
     private void step(ImportStep.Builder step) throws IOException, InterruptedException {
-        ImportRequest request = ImportRequest.newBuilder().setTenant(tenant).setStep(step).build();
+        ImportRequest request =
+                ImportRequest.newBuilder()
+                        .setTenant(tenant)
+                        .setStep(step)
+                        .addAllSetbacks(step.hasOpen() ? setbacks : List.of())
+                        .build();
         state = cluster.admin(admin -> admin.importHistory(request));
     }
 

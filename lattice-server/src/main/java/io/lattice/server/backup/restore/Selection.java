@@ -9,13 +9,25 @@ import org.jspecify.annotations.Nullable;
 /// @param life the life whose data is wanted, [#UNKNOWN], or null for the location's owner
 /// @param skipped the ids of timelines to disregard
 /// @param formerOwner whether a tenant may receive the data of an earlier tenant of its name
-public record Selection(@Nullable String life, Set<String> skipped, boolean formerOwner) {
+/// @param allowsOlder whether the end of a backup may stand for a time that it does not cover
+public record Selection(
+        @Nullable String life, Set<String> skipped, boolean formerOwner, boolean allowsOlder) {
 
     /// Leaves everything to the backup.
     public static final Selection NONE = new Selection(null, Set.of(), false);
 
     /// Stands for the life of the timelines that name none.
     public static final String UNKNOWN = "unknown";
+
+    /// Creates a selection that accepts only covered times.
+    public Selection(@Nullable String life, Set<String> skipped, boolean formerOwner) {
+        this(life, skipped, formerOwner, false);
+    }
+
+    /// Returns this selection with another value of `allowsOlder`.
+    public Selection allowingOlder(boolean allowed) {
+        return new Selection(life, skipped, formerOwner, allowed);
+    }
 
     /// Returns the owners that are neither the selected life nor among its predecessors.
     Set<String> displaced(Owners owners) {

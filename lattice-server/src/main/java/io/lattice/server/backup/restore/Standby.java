@@ -192,6 +192,9 @@ public final class Standby {
                         Chain.missingBefore(archive.store(), timeline, segments.getFirst()), null);
             }
             requireOneOwner(segments);
+            for (ObjectName.Segment segment : segments) {
+                Chain.requireOneWriter(archive.store(), listed, segment.sequence());
+            }
             importAll(listed, segments);
         } catch (BadObjectException e) {
             throw stuck(String.valueOf(e.getMessage()), e);

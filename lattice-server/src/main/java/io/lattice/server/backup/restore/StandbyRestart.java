@@ -86,7 +86,8 @@ public final class StandbyRestart {
         }
         ObjectName held = old.at(at.sequence()).stream().findFirst().orElse(old.objects().first());
         String id = tenantId(archive, followed, held);
-        // Tenants without an id differ only by an erasure between their timelines.
+        // Tenants without an id differ only by an erasure between their timelines, or by their
+        // data.
         boolean erased =
                 id.isEmpty()
                         && ErasureMark.list(archive.store(), followed.tenant()).stream()
@@ -94,6 +95,9 @@ public final class StandbyRestart {
                                         mark.ends(old)
                                                 && mark.timeline().ordinal() < next.ordinal());
         return !erased
+                && !(id.isEmpty()
+                        && !archive.selection().formerOwner()
+                        && archive.tenant(next.tenant()).wasReused(followed, next))
                 && id.equals(
                         tenantId(
                                 archive,

@@ -12,12 +12,14 @@ import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.terminal.Progress;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -139,10 +141,24 @@ public final class TenantArchive {
                         ? id
                         : Provenance.of(archive.store(), newest.id(), newest.objects().first())
                                 .tenantId();
-        return id.equals(newestId)
+        return id.equals(newestId) && !(id.isEmpty() && wasReused(timeline.id(), newest.id()))
                 ? null
                 : "the newer timeline %s belongs to another tenant of that name"
                         .formatted(newest.id());
+    }
+
+    /// Returns whether a version without ids and notes has given the name away between two timelines.
+    boolean wasReused(TimelineId from, TimelineId to) throws IOException {
+        for (int index = 1; index < line.size(); index++) {
+            Timeline later = line.get(index);
+            if (from.ordinal() < later.id().ordinal()
+                    && later.id().ordinal() <= to.ordinal()
+                    && folder.end(line.get(index - 1).id(), later.id()).isEmpty()
+                    && new Ancestry(archive).isBroken(line.get(index - 1), later)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Chooses what to restore, without reading more than the names of most objects.
@@ -153,30 +169,73 @@ public final class TenantArchive {
             throws IOException {
         Timeline timeline = timelineId != null ? named(timelineId) : choose(target);
         Restore restore = archive.plan(timeline, target);
+        if (timelineId == null) {
+            requireUnforked(timeline, restore.point());
+        }
         if (timelineId == null && !timeline.id().equals(all.getLast().id())) {
             progress.warn(
                     "tenant %s is restored from %s, although %s began later. --timeline chooses another"
                             .formatted(tenant, describe(timeline), describe(all.getLast())));
         }
         int index = line.indexOf(timeline);
+        // With a take-over, an administrator has already decided against the earlier cluster.
         if (timelineId == null
                 && selection.life() == null
                 && index > 0
+                && !owners.wasTakenFrom(Selection.UNKNOWN)
                 && mayBeIdle(line.get(index - 1))) {
             progress.warn(
                     "tenant %s is restored from %s. The backup cannot tell whether the cluster of the earlier %s was dead or only idle; --timeline chooses that one"
                             .formatted(tenant, describe(timeline), describe(line.get(index - 1))));
         }
-        long end = timeline.objects().last().second();
-        if (target instanceof RestoreTarget.Time(var second) && second > end) {
-            progress.warn(
-                    "the backup of tenant %s ends at %s, which is %s before --at. Either the tenant did not change, or its backup had stopped and the changes are missing"
-                            .formatted(
-                                    tenant,
-                                    Moments.format(end),
-                                    Durations.format(Duration.ofSeconds(second - end))));
+        if (target instanceof RestoreTarget.Time(var second)
+                && second > timeline.objects().last().second()) {
+            requireCovered(timeline, second, progress);
         }
         return restore;
+    }
+
+    /// Checks that no other copy of the same cluster has left the timeline before a point.
+    private void requireUnforked(Timeline timeline, Point point) throws IOException {
+        for (Timeline later : line.subList(line.indexOf(timeline) + 1, line.size())) {
+            if (!Collections.disjoint(lives(timeline), lives(later))
+                    && folder.end(timeline.id(), later.id()).orElse(Long.MAX_VALUE)
+                            < point.sequence()) {
+                throw ambiguity(timeline, later);
+            }
+        }
+    }
+
+    /// Returns the second before which all changes of a timeline are known to be saved.
+    public long coveredSecond(Timeline timeline) throws IOException {
+        return reach(timeline).certain();
+    }
+
+    private CoveredTimes.Reach reach(Timeline timeline) throws IOException {
+        return archive.coveredTimes().of(timeline, folder.lives(timeline.id()), owners);
+    }
+
+    /// Checks that the end of a timeline may stand for a later second.
+    private void requireCovered(Timeline timeline, long second, Progress progress)
+            throws IOException {
+        CoveredTimes.Reach reach = reach(timeline);
+        if (second <= reach.certain()) {
+            return;
+        }
+        if (second > reach.healthy() && !selection.allowsOlder()) {
+            throw new IOException(
+                    "--at: found %s; allowed a time up to %s, the last that the backup of tenant %s covers. It may lack later changes. If the cluster still runs, `lattice backup now` saves them. Otherwise add --allow-older to accept the older state"
+                            .formatted(
+                                    Moments.format(second),
+                                    Moments.format(reach.certain()),
+                                    tenant));
+        }
+        progress.warn(
+                "tenant %s is restored as of %s, which is %s before --at. The backup cannot tell whether it changed in between"
+                        .formatted(
+                                tenant,
+                                Moments.format(reach.certain()),
+                                Durations.format(Duration.ofSeconds(second - reach.certain()))));
     }
 
     private boolean mayBeIdle(Timeline timeline) {
@@ -264,7 +323,26 @@ public final class TenantArchive {
                 && owners.cameBy(Owners.Way.RETURNED)
                 && !selection.skipped().contains(timeline.id().id())
                 && folder.isOnlyOf(displaced, timeline.id())
-                && timeline.segments().stream().anyMatch(ObjectName.Segment::hasChanges);
+                && hasOwnChanges(timeline);
+    }
+
+    /// What a successor writes while it waits for the location is in its first base, and in no segment.
+    private boolean hasOwnChanges(Timeline timeline) {
+        long revision = timeline.objects().first().revision();
+        return timeline.segments().stream().anyMatch(ObjectName.Segment::hasChanges)
+                || (revision > Revision.EMPTY
+                        && line.stream()
+                                .allMatch(earlier -> endedBefore(earlier, timeline, revision)));
+    }
+
+    /// Returns false if a timeline may have had a revision when a later one began. That point may be pruned.
+    private boolean endedBefore(Timeline earlier, Timeline later, long revision) {
+        OptionalLong end = folder.end(earlier.id(), later.id());
+        return end.isEmpty()
+                || earlier.objects().stream()
+                        .filter(name -> name.sequence() >= end.getAsLong())
+                        .limit(1)
+                        .allMatch(name -> name.revision() < revision);
     }
 
     private IOException ambiguity(Timeline one, Timeline other) {

@@ -83,6 +83,8 @@ public final class TenantRestore {
                                 .formatted(importer.tenant(), point.revision()));
             }
             if (importer.residence().getCopied()) {
+                Timeline rest = Timeline.listFrom(archive.store(), begun, point.sequence());
+                importer.carry(new Points(archive.store(), rest).setbacks());
                 return importer.isArriving();
             }
             restore = archive.plan(Timeline.list(archive.store(), begun), point);
@@ -97,6 +99,7 @@ public final class TenantRestore {
         String source = restore.timeline().asSource();
         try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
             importer.copy(source, restore.point().toString(), false, copy, progress);
+            importer.carry(copy.view().keyspaces().get(copy.keyspace()).backup().getSetbacksList());
         }
         return true;
     }

@@ -58,6 +58,7 @@ public record Verification(List<String> problems, List<Timeline.Span> spans, Lis
         progress.begin("verifying " + id.tenant(), timeline.bytes(timeline.objects()));
         for (ObjectName name : timeline.objects()) {
             try {
+                Chain.requireOneWriter(store, timeline, name.sequence());
                 links.put(name, read(store, objects, timeline, name, links, progress));
             } catch (MissingKeyException e) {
                 locked.putIfAbsent(e.keyId(), String.valueOf(e.getMessage()));

@@ -11,11 +11,12 @@ import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
@@ -43,7 +44,10 @@ public final class BackupShipper implements AutoCloseable {
     private volatile boolean closed;
 
     /// The shippers of the tenants that this node leads, by name. Owned by the polling thread.
-    private final Map<String, TenantShipper> shippers = new HashMap<>();
+    private final SequencedMap<String, TenantShipper> shippers = new LinkedHashMap<>();
+
+    /// When the first of those shippers looks for other writers. Owned by the polling thread.
+    private long watchNanos = System.nanoTime();
 
     /// Creates the shipper. The object store is opened when it is first needed.
     ///
@@ -81,6 +85,7 @@ public final class BackupShipper implements AutoCloseable {
             Supplier<List<HostedTenant>> hosted, Supplier<@Nullable ManifestDocuments> manifests) {
         tenants = hosted;
         ManifestShipper manifest = new ManifestShipper(shipping, manifests);
+        CoverageReporter coverage = new CoverageReporter(shipping);
         threads =
                 List.of(
                         Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::ship),
@@ -89,7 +94,10 @@ public final class BackupShipper implements AutoCloseable {
                                 .unstarted(() -> repeatAsLeader(shipping.ownership()::poll)),
                         Thread.ofVirtual()
                                 .name("lattice-backup-manifest")
-                                .unstarted(() -> repeatAsLeader(manifest::poll)));
+                                .unstarted(() -> repeatAsLeader(manifest::poll)),
+                        Thread.ofVirtual()
+                                .name("lattice-backup-coverage")
+                                .unstarted(() -> repeatAsLeader(() -> coverage.report(led()))));
         threads.forEach(Thread::start);
     }
 
@@ -139,6 +147,7 @@ public final class BackupShipper implements AutoCloseable {
             }
         }
         shippers.keySet().retainAll(names);
+        watchNext();
         due.sort(Comparator.comparingLong(Due::savedSecond));
         for (Due next : due) {
             String name = next.tenant.tenant().name();
@@ -148,6 +157,17 @@ public final class BackupShipper implements AutoCloseable {
             var _ = segments.start(name, () -> next.shipper.poll(next.tenant));
         }
         return true;
+    }
+
+    /// An idle tenant must notice a clone of its cluster too. The tenants take turns, so that the number
+    /// of requests does not grow with them.
+    private void watchNext() {
+        if (!shippers.isEmpty() && System.nanoTime() - watchNanos >= 0) {
+            watchNanos = System.nanoTime() + shipping.schedule().pollPause().toNanos();
+            Map.Entry<String, TenantShipper> next = shippers.firstEntry();
+            shippers.putLast(next.getKey(), next.getValue());
+            next.getValue().watch();
+        }
     }
 
     /// Only a leader speaks for its life. A node that has outlived its majority must not hold the location.
@@ -165,7 +185,7 @@ public final class BackupShipper implements AutoCloseable {
         }
     }
 
-    /// Saves the last changes, which takes ten seconds at most, and then closes the shipper. The node must
+    /// Saves the last changes, within the limits of [LastSegments], and then closes the shipper. The node must
     /// serve no more clients, and its groups must still be open.
     public void finish() throws InterruptedException {
         try {

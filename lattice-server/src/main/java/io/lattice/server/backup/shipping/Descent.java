@@ -39,7 +39,7 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
     }
 
     /// Returns whether the backup has grown since the restore. This also reveals an original that is
-    /// stopped now, or whose version denies no claims.
+    /// stopped now.
     boolean hasOriginalGoneOn() throws IOException {
         return Task.map(
                         sample(Descent::source),
@@ -101,6 +101,11 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
         Task.map(sample, tenant -> Catalog.timelineIds(store, tenant.tenant().name()))
                 .forEach(stored::addAll);
         return sample.stream().filter(tenant -> stored.contains(timeline.apply(tenant))).toList();
+    }
+
+    /// Returns whether a tenant was made from a backup, and has not begun its own yet.
+    static boolean isSuccessor(HostedTenant tenant) {
+        return !source(tenant).id().isEmpty();
     }
 
     private static TimelineId own(HostedTenant tenant) {

@@ -1,7 +1,9 @@
 package io.lattice.server.backup.shipping;
 
+import com.google.common.collect.Comparators;
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
@@ -27,12 +29,19 @@ final class LastSegments {
 
     private static final Logger LOG = LoggerFactory.getLogger(LastSegments.class);
 
+    /// Enough for the claim of a stopping node, and for a small base.
+    private static final Duration SUCCESSION_TIME = Duration.ofSeconds(16);
+
+    /// The limit with a succession. It stays below the default of `admin.shutdown_timeout_ms`.
+    private static final Duration TOTAL_TIME_MAX = Duration.ofSeconds(17);
+
     private static final Duration LEADER_TIME = Duration.ofSeconds(4);
     private static final Duration TIME_MAX = Duration.ofSeconds(10);
     private static final Duration POLL_PAUSE = Duration.ofMillis(20);
 
     private final Shipping shipping;
-    private final long beganNanos = System.nanoTime();
+    private final long stoppedNanos = System.nanoTime();
+    private long beganNanos = stoppedNanos;
 
     LastSegments(Shipping shipping) {
         this.shipping = shipping;
@@ -56,8 +65,11 @@ final class LastSegments {
         }
     }
 
-    /// Saves the tenants' changes, and gives up after ten seconds. The node must serve no more clients.
+    /// Saves the tenants' changes, and gives up after ten seconds, or 17 in a successor. The node
+    /// must serve no more clients.
     void save(List<HostedTenant> tenants) throws InterruptedException {
+        awaitSuccession(tenants);
+        beganNanos = System.nanoTime();
         List<Request> open = new ArrayList<>();
         for (HostedTenant tenant : tenants) {
             if (isUnsaved(tenant)) {
@@ -87,8 +99,34 @@ final class LastSegments {
         }
     }
 
+    /// Keeps this node in its groups while their leaders wait for the location. Only they can begin a
+    /// timeline. The leadership may change meanwhile, because stopping leaders hand it over.
+    private void awaitSuccession(List<HostedTenant> tenants) throws InterruptedException {
+        List<HostedTenant> waiting = new ArrayList<>(tenants);
+        // This includes a group that is too young to have its feature level.
+        waiting.removeIf(tenant ->
+                !tenant.state().isServing()
+                        || tenant.state().isUnused()
+                        || !Descent.isSuccessor(tenant));
+        shipping.ownership().hurry();
+        long ledNanos = beganNanos;
+        while (!waiting.isEmpty()
+                && left(SUCCESSION_TIME).isPositive()
+                && System.nanoTime() - ledNanos < LEADER_TIME.toNanos()) {
+            Thread.sleep(POLL_PAUSE);
+            waiting.removeIf(tenant ->
+                    HostedTenant.isRestorable(tenant.state().backup())
+                            || !HostedTenant.problem(tenant.state().backup()).isEmpty());
+            if (waiting.stream().anyMatch(tenant -> tenant.group().view().leader() != null)) {
+                ledNanos = System.nanoTime();
+            }
+        }
+    }
+
     private Duration left(Duration limit) {
-        return limit.minusNanos(System.nanoTime() - beganNanos);
+        long now = System.nanoTime();
+        return Comparators.min(
+                limit.minusNanos(now - beganNanos), TOTAL_TIME_MAX.minusNanos(now - stoppedNanos));
     }
 
     private static boolean isUnsaved(HostedTenant tenant) {
@@ -130,6 +168,11 @@ final class LastSegments {
 
     /// This node may be what is left of a group that has been restored or forced elsewhere.
     private void requireCurrent(ObjectStore store, TimelineId own) throws IOException {
+        if (shipping.ownership().isInDoubt()
+                && Owners.list(store).contenders().contains(shipping.ownership().life())) {
+            // This life waits to get the location back, and restores already refuse to choose.
+            return;
+        }
         String owner = shipping.ownership().requireOwned(store, true).owner();
         TenantFolder folder = TenantFolder.list(store, own.tenant());
         for (TimelineId other : folder.timelines()) {

@@ -32,12 +32,17 @@ final class Ownership {
     private static final int CLAIM_POLLS = 3;
 
     private static final Duration ELECTION_TIME = Duration.ofSeconds(5);
+
+    /// A node that stops waits only for two of the longest polls, because its process ends soon.
+    private static final Duration HURRIED_CLAIM_TIME = Duration.ofSeconds(10);
+
     private static final Duration CLAIM_POLL_PAUSE = Duration.ofSeconds(1);
 
     private final Supplier<String> lives;
     private final Supplier<List<HostedTenant>> tenants;
     private final Schedule schedule;
     private final ObjectStore store;
+    private volatile long claimNanosMax = Long.MAX_VALUE;
 
     /// Guards all following fields.
     private final ReentrantLock lock = new ReentrantLock(true);
@@ -73,6 +78,11 @@ final class Ownership {
 
     String life() {
         return lives.get();
+    }
+
+    /// Shortens the claims, because the node stops.
+    void hurry() {
+        claimNanosMax = HURRIED_CLAIM_TIME.toNanos();
     }
 
     /// Returns the last listing.
@@ -239,8 +249,14 @@ final class Ownership {
     }
 
     /// Follows a dead owner. A life that has once met its original alive is a copy for good. Otherwise a
-    /// forgotten drill would take the location during the original's next restart.
+    /// forgotten drill would take the location during the original's next restart. Version 0.3.0 denies
+    /// no claims, so its silence proves nothing.
     private void succeed(BackupMark mark) throws IOException {
+        if (owners.owner().isEmpty()) {
+            var _ = requireKey(mark);
+            throw NotOwnerException.refused(
+                    "", "whose version cannot say whether it is still running");
+        }
         if (owners.claimsOf(life).stream().noneMatch(owners::isDenied)) {
             Owners.Claim unanswered = awaitClaim(mark, false);
             if (!descent().hasOriginalGoneOn()) {
@@ -293,10 +309,9 @@ final class Ownership {
 
     private long claimNanos() {
         Owners.Settings settings = owners.settingsOf(owners.owner());
-        return (settings == null ? schedule.pollPause() : settings.poll())
-                .multipliedBy(CLAIM_POLLS)
-                .plus(ELECTION_TIME)
-                .toNanos();
+        Duration poll = settings == null ? schedule.pollPause() : settings.poll();
+        return Math.min(
+                claimNanosMax, poll.multipliedBy(CLAIM_POLLS).plus(ELECTION_TIME).toNanos());
     }
 
     private void beginTerm(BackupMark mark, String parent, Owners.Way way) throws IOException {

@@ -15,9 +15,6 @@ final class SegmentNames {
 
     private static final int FIRST_RANDOM_MAX = 1 << 30;
 
-    /// The random parts from here on are those of stopping nodes, which cannot record anything.
-    private static final int UNRECORDED_MIN = 0x7000_0000;
-
     private SegmentNames() {}
 
     /// Returns a second before which all changes so far were made.
@@ -52,7 +49,8 @@ final class SegmentNames {
         return name(
                 state,
                 secondAfter(state.backup().getAttempts().getSecond(), state),
-                ThreadLocalRandom.current().nextInt(UNRECORDED_MIN, Integer.MAX_VALUE));
+                ThreadLocalRandom.current()
+                        .nextInt(ObjectName.Segment.UNRECORDED_MIN, Integer.MAX_VALUE));
     }
 
     private static ObjectName.Segment name(Keyspace state, long second, int random) {
@@ -70,7 +68,9 @@ final class SegmentNames {
                 name.random() > attempts.getFirst()
                         && name.random() <= attempts.getFirst() + attempts.getCount();
         if (name.revision() > view.state().revision()
-                || (attempts.getComplete() && !recorded && name.random() < UNRECORDED_MIN)) {
+                || (attempts.getComplete()
+                        && !recorded
+                        && name.random() < ObjectName.Segment.UNRECORDED_MIN)) {
             return true;
         }
         try (TimeMarks times = new TimeMarks(view.view().stored(), view.state().id())) {

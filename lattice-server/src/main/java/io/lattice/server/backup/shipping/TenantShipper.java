@@ -15,6 +15,7 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -49,6 +50,9 @@ final class TenantShipper {
 
     private long attemptedRequests = -1;
 
+    /// Whether the next poll looks for other writers even if there is nothing to save.
+    private volatile boolean watchDue;
+
     /// Whether the stored objects were compared with the mark since the last failure. A failed upkeep
     /// resets it from its own thread, so that the next poll reports the cause.
     private volatile boolean checked;
@@ -66,6 +70,11 @@ final class TenantShipper {
         return term == currentTerm && life.equals(shipping.ownership().life());
     }
 
+    /// Makes the next poll look for other writers. Any thread may call this.
+    void watch() {
+        watchDue = true;
+    }
+
     /// Returns whether [#poll] has something to do. This does not block.
     boolean isDue(HostedTenant tenant) {
         Keyspace state = tenant.state();
@@ -77,6 +86,7 @@ final class TenantShipper {
             return false;
         }
         return !checked
+                || watchDue
                 || !mark.getHeld()
                 || shipping.ownership().isInDoubt()
                 || isSegmentDue(tenant)
@@ -145,7 +155,7 @@ final class TenantShipper {
             upkeep.checkOtherTimelines(shipping.ownership());
             BackupMark now = tenant.state().backup();
             if (Marks.takesOver(mark) && !now.getConflict().isEmpty()) {
-                upkeep.leave(now);
+                upkeep.leave(now, false);
             }
             if (!now.getPruneFailure().isEmpty()
                     || !now.getLocation().equals(shipping.continuity().location())) {
@@ -153,7 +163,13 @@ final class TenantShipper {
             }
         } else if (!checked) {
             upkeep.checkEnd();
+        } else {
+            upkeep.checkWriter();
+            if (watchDue) {
+                upkeep.checkOtherTimelines(shipping.ownership());
+            }
         }
+        watchDue = false;
         checked = true;
         if (!tenant.state().backup().getHeld()) {
             upkeep.requireWritable();
@@ -252,11 +268,17 @@ final class TenantShipper {
 
     /// Sets the hold at the current revision. Segments follow from there, and need a new base.
     private void beginChain(HostedTenant tenant) throws IOException, InterruptedException {
-        String known = tenant.state().backup().getTimeline();
+        BackupMark before = tenant.state().backup();
+        String known = before.getTimeline();
+        BackupMark.Source source = before.getSource();
+        Map<String, Long> forks =
+                source.getForked() ? Map.of(source.getTimeline(), source.getSequence()) : Map.of();
         ObjectStore store = shipping.store();
         String timeline =
                 known.isEmpty()
-                        ? TenantFolder.list(store, tenant.tenant().name()).begin(store, life).id()
+                        ? TenantFolder.list(store, tenant.tenant().name())
+                                .begin(store, life, forks)
+                                .id()
                         : known;
         BackupMark begun =
                 Marks.change(

@@ -38,6 +38,20 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
         }
     }
 
+    /// Checks only that nobody else has continued the timeline, which takes one request.
+    void checkWriter() throws IOException, InterruptedException {
+        BackupMark before = tenant.state().backup();
+        if (!before.getTimeline().isEmpty()) {
+            var _ =
+                    leaveIfForeign(
+                            Timeline.listFrom(
+                                    store,
+                                    Marks.timeline(tenant, before),
+                                    before.getSequence() + 1),
+                            before);
+        }
+    }
+
     /// Asks for a base or for another timeline if the stored objects need that.
     ///
     /// @param mayBeginFolder whether a folder that is gone counts as a gap. Otherwise it is left to
@@ -137,9 +151,9 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
             }
         }
         LOG.warn(
-                "timeline {} has segments that this cluster does not know: its data may be an old copy. The backup continues in a new timeline",
+                "timeline {} has segments that this cluster does not know: its disks are an old copy, or have been cloned. The backup continues in a new timeline",
                 timeline.id());
-        leave(now);
+        leave(now, !Marks.takesOver(now));
         return true;
     }
 
@@ -154,23 +168,31 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
     }
 
     /// Lets the backup begin a new timeline, unless the mark has moved.
-    void leave(BackupMark known) throws InterruptedException {
+    ///
+    /// @param forked whether an administrator has yet to choose between the two timelines
+    void leave(BackupMark known, boolean forked) throws InterruptedException {
         var _ =
                 Marks.change(
                         tenant,
-                        mark -> Marks.haveSameEnd(mark, known) ? withoutTimeline(mark) : null);
+                        mark ->
+                                Marks.haveSameEnd(mark, known)
+                                        ? withoutTimeline(mark, forked)
+                                        : null);
     }
 
-    private static BackupMark.Builder withoutTimeline(BackupMark.Builder mark) {
+    private static BackupMark.Builder withoutTimeline(BackupMark.Builder mark, boolean forked) {
         return BackupMark.newBuilder()
                 .setRequests(mark.getRequests())
                 .setServedRequests(mark.getServedRequests())
+                .setConflict(forked ? conflictWith(mark.getTimeline()) : "")
                 .setGaps(mark.getGaps())
                 .setGapSecond(mark.getGapSecond())
                 .addAllSetbacks(mark.getSetbacksList())
                 .setSource(
                         BackupMark.Source.newBuilder()
                                 .setTimeline(mark.getTimeline())
+                                .setSequence(forked ? mark.getSequence() : 0)
+                                .setForked(forked)
                                 .setKeyId(mark.getBase().getKeyId()));
     }
 
@@ -211,6 +233,11 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
                                         : null);
     }
 
+    private static String conflictWith(String timeline) {
+        return "another cluster, or another copy of these disks, has written the timeline %s beside this one, so a restore cannot choose. If this is the cluster to keep, stop the other one and run `lattice backup now --take-over`"
+                .formatted(timeline);
+    }
+
     private String conflict(TenantFolder folder, TimelineId own, Set<String> displaced)
             throws IOException {
         for (TimelineId other : folder.timelines()) {
@@ -220,8 +247,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
                     && !folder.isOnlyOf(displaced, other)
                     && (later || end.isPresent())
                     && Timeline.last(store, other, end) != null) {
-                return "another cluster has written the timeline %s beside this one, so a restore cannot choose. If this is the cluster to keep, stop the other one and run `lattice backup now --take-over`"
-                        .formatted(other.id());
+                return conflictWith(other.id());
             }
         }
         return "";

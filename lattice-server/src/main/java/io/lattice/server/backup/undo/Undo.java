@@ -1,12 +1,12 @@
 package io.lattice.server.backup.undo;
 
 import io.lattice.proto.admin.DescribeHistoryResponse;
-import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Restore;
 import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
+import io.lattice.server.backup.restore.TenantArchive;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.client.EtcdException;
 import io.lattice.server.terminal.Progress;
@@ -14,9 +14,7 @@ import io.lattice.server.time.Moments;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the plan of an undo. Old values come from the cluster's history. If that is compacted,
@@ -37,14 +35,10 @@ public final class Undo {
         Archive open() throws IOException;
     }
 
-    /// Prepares an undo of the keys with a prefix, except for those of living leases.
+    /// Prepares an undo of the keys with a prefix.
     ///
+    /// @param includesLeased whether to write keys of living leases too, which can break locks
     /// @param workDirectory where the plan is kept
-    public Undo(EtcdClient cluster, Prefix prefix, Path workDirectory, Progress progress) {
-        this(cluster, prefix, false, workDirectory, progress);
-    }
-
-    /// Prepares an undo that may also write keys of living leases, which can break locks.
     public Undo(
             EtcdClient cluster,
             Prefix prefix,
@@ -173,14 +167,14 @@ public final class Undo {
             throws IOException, InterruptedException {
         String tenant = live.getTenant();
         try (Archive archive = backup.open()) {
-            List<Timeline> listed = archive.timelines(archive.onlyTenant(tenant), timeline);
-            Restore restore = archive.plan(listed.getFirst(), target);
+            TenantArchive timelines = archive.tenant(archive.onlyTenant(tenant));
+            Timeline listed = timelines.named(timeline);
+            Restore restore = archive.plan(listed, target);
             long revision = restore.revision();
             boolean own = timeline.equals(live.getTimeline());
             if (target instanceof RestoreTarget.Time(long second)
-                    && own
-                    && revision < live.getRevision()) {
-                requireReaches(listed.getFirst(), second);
+                    && (!own || revision < live.getRevision())) {
+                requireReaches(timelines.coveredSecond(listed), revision, second);
             }
             try (ScratchCopy copy = archive.copy(restore, oldestRead(goal, revision), progress)) {
                 KeyHistory past = new BackupHistory(copy.view(), copy.keyspace());
@@ -193,15 +187,13 @@ public final class Undo {
     }
 
     /// Fails if a backup ends before a time. The revisions that it lacks may be older than that time.
-    private static void requireReaches(Timeline backup, long second) throws IOException {
-        ObjectName end = Objects.requireNonNull(backup.newest());
-        if (end.second() < second) {
+    private static void requireReaches(long endSecond, long revision, long second)
+            throws IOException {
+        if (endSecond < second) {
             throw new IOException(
                     "--to: found %s, but the backup ends at %s; allowed an earlier time, or --to-revision %d"
                             .formatted(
-                                    Moments.format(second),
-                                    Moments.format(end.second()),
-                                    end.revision()));
+                                    Moments.format(second), Moments.format(endSecond), revision));
         }
     }
 

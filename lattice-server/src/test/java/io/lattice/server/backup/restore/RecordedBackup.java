@@ -39,13 +39,20 @@ final class RecordedBackup implements AutoCloseable {
     final Archive archive;
     final List<ClockSetback> setbacks = new ArrayList<>();
     private final Path folder;
+    private final TimelineId id;
     private Link link = new Link("", ByteString.EMPTY);
     private long sequence;
     private long revision = 1;
     private long second;
 
     RecordedBackup(Path root, SweepLimits limits) throws IOException {
-        this.folder = root.resolve("backup");
+        this(root, limits, root.resolve("backup"), TIMELINE);
+    }
+
+    /// Creates another store that writes a timeline to a given folder.
+    RecordedBackup(Path root, SweepLimits limits, Path folder, TimelineId id) throws IOException {
+        this.folder = folder;
+        this.id = id;
         this.driver = StoreDriver.create(root, limits);
         Location location = new Location.Folder(folder);
         this.archive = new Archive(location, location.open(S3Options.NONE, Map.of()), root);
@@ -89,7 +96,7 @@ final class RecordedBackup implements AutoCloseable {
             driver.step();
             return Segments.write(
                             archive.store(),
-                            TIMELINE,
+                            id,
                             name,
                             new Provenance("g1", "", ""),
                             link,
@@ -110,7 +117,7 @@ final class RecordedBackup implements AutoCloseable {
         try (ReadView view = driver.store().view()) {
             Bases.write(
                     archive.store(),
-                    TIMELINE,
+                    id,
                     name,
                     new Provenance("g1", "", ""),
                     link,
@@ -141,15 +148,15 @@ final class RecordedBackup implements AutoCloseable {
     }
 
     Path file(ObjectName name) {
-        return folder.resolve(TIMELINE.path(name));
+        return folder.resolve(id.path(name));
     }
 
     Timeline timeline() throws IOException {
-        return Timeline.list(archive.store(), TIMELINE);
+        return Timeline.list(archive.store(), id);
     }
 
     Restore plan(RestoreTarget target) throws IOException {
-        return archive.plan(TIMELINE.tenant(), null, target);
+        return archive.with(Selection.NONE.allowingOlder(true)).plan(id.tenant(), null, target);
     }
 
     ScratchCopy restore(RestoreTarget target) throws IOException {

@@ -8,10 +8,14 @@ import static io.lattice.statemachine.apply.StoreDriver.KEYSPACE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
+import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Provenance;
+import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Upload;
@@ -37,6 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// What a restore does with times, leases, gaps, and missing or damaged objects.
@@ -411,5 +416,56 @@ class RestoreTest {
         try (ScratchCopy copy = backup.restore(LATEST)) {
             assertThat(copy.view().compactRevision(KEYSPACE)).isEqualTo(3);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"at 0, false", "of another tenant, true"})
+    void theDataShowsWhetherANameWithoutIdsWasReused(String firstValue, boolean reused)
+            throws IOException {
+        putAt(0);
+        backup.base();
+        putAt(10);
+        backup.segment();
+        TimelineId id =
+                new TimelineId("default", TimelineId.idAfter(List.of(RecordedBackup.TIMELINE)));
+        try (RecordedBackup later =
+                new RecordedBackup(
+                        Files.createDirectory(root.resolve("later")),
+                        SweepLimits.DEFAULT,
+                        root.resolve("backup"),
+                        id)) {
+            later.at(START + 100);
+            later.driver.apply(command(put("k", firstValue)));
+            later.base();
+        }
+
+        String doubt =
+                backup.archive
+                        .tenant("default")
+                        .formerOwnership(backup.plan(new RestoreTarget.Time(START + 5)));
+
+        assertThat(doubt != null).isEqualTo(reused);
+    }
+
+    @Test
+    void segmentsThatTwoClonesWroteAtOnceAreRefused() throws IOException {
+        putAt(0);
+        backup.base();
+        for (int random : new int[] {1, 1 << 29}) {
+            var _ =
+                    Segments.write(
+                            backup.archive.store(),
+                            RecordedBackup.TIMELINE,
+                            new ObjectName.Segment(2, 3, 3, START + 5, random),
+                            new Provenance("g1", "a".repeat(16), ""),
+                            new Link("", ByteString.EMPTY),
+                            List.of(),
+                            _ -> {});
+        }
+
+        assertThatThrownBy(() -> backup.plan(LATEST))
+                .hasMessageContainingAll("side by side", "--revision 2,");
+        assertThat(problems()).anyMatch(problem -> problem.contains("side by side"));
+        assertThat(restored(new RestoreTarget.Revision(2))).isEqualTo("at 0");
     }
 }

@@ -7,6 +7,7 @@ import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TenantFolder;
+import io.lattice.server.backup.format.TimelineCoverage;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
@@ -14,6 +15,7 @@ import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.backup.objects.Upload;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -128,5 +130,49 @@ class TenantArchiveTest {
 
         own(FIRST, Owners.Way.TOOK);
         assertThat(chosen(null)).isEqualTo(original);
+    }
+
+    @Test
+    void aSuccessorsWritesCountEvenIfOnlyItsBaseHasThem() throws IOException {
+        succeed(FIRST, 100);
+        own(SECOND, Owners.Way.BEGAN);
+        put(
+                TenantFolder.list(store, "acme").begin(store, SECOND),
+                new ObjectName.Base(1, 3, 200, 0));
+
+        own(FIRST, Owners.Way.RETURNED);
+
+        assertThatThrownBy(() -> chosen(null)).hasMessageContaining("--life " + SECOND);
+    }
+
+    private long revisionAt(long second) throws IOException {
+        return archive().plan("acme", null, new RestoreTarget.Time(second)).revision();
+    }
+
+    @Test
+    void withoutReportsOnlyAnotherTenantShowsThatTheBackupRan() throws IOException {
+        withoutNotes(1, 100);
+        assertThatThrownBy(() -> revisionAt(500))
+                .hasMessageContainingAll("up to 1970-01-01T00:01:40Z", "--allow-older");
+
+        change(new TimelineId("other", "0001000000000001"), 600);
+
+        assertThat(revisionAt(500)).isEqualTo(2);
+    }
+
+    @Test
+    void aReportCoversNothingWhileItsSegmentIsMissing() throws IOException {
+        TimelineId timeline = succeed(FIRST, 100);
+        new TimelineCoverage.Report(1, 1, 200).write(store, List.of());
+        new TimelineCoverage.Report(1, 2, 900)
+                .write(store, List.of(new TimelineCoverage(timeline.id(), 2, 500, false)));
+        TimelineCoverage.prune(store, 0);
+        assertThatThrownBy(() -> revisionAt(500)).hasMessageContaining("--allow-older");
+
+        change(timeline, 300);
+
+        assertThat(revisionAt(500)).isEqualTo(3);
+        assertThatThrownBy(() -> revisionAt(501)).hasMessageContaining("--allow-older");
+        assertThat(root.resolve("_owner/coverage").toFile().list()).hasSize(1);
     }
 }

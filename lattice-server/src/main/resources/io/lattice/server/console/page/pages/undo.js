@@ -23,12 +23,20 @@ function Result({ result }) {
 
 /** Shows the plan to reverse a revision, and writes it if the user agrees. */
 export function UndoDialog({ revision, prefix, onClose }) {
-  const plan = useLoad((signal) => call("plan-undo", { revision, prefix }, { signal }), [revision, prefix]);
+  const [leased, setLeased] = useState(false);
+  const query = { revision, prefix, include_leased: leased };
+  const plan = useLoad((signal) => call("plan-undo", query, { signal }), [query]);
   const action = useAction();
   const [result, setResult] = useState(null);
   const content = (data) => html`
     <p>This is the ${data.title}. It writes new revisions, so watchers see the keys return.</p>
     ${data.parts?.map((part) => html`<${Part} part=${part} />`)}
+    <p>
+      <button type="button" disabled=${action.busy} onClick=${() => setLeased(!leased)}>
+        ${leased ? "Leave out leased keys" : "Include leased keys"}
+      </button>
+    </p>
+    ${leased && html`<${Notice} tone="warn">Writing keys with a living lease can break locks and elections.<//>`}
     ${data.warning && html`<${Notice} tone="warn">${sentence(data.warning)}<//>`}`;
   return html`
     <${Dialog}

@@ -1,0 +1,81 @@
+package io.lattice.server.backup.shipping;
+
+import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.Owners;
+import io.lattice.server.backup.format.TimelineCoverage;
+import io.lattice.statemachine.apply.StoreUnavailableException;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Reports the [TimelineCoverage] of all tenants that this node leads in one object. One thread uses an instance.
+final class CoverageReporter {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CoverageReporter.class);
+
+    /// Deleting seldom lets a copy of the location finish without missing a listed file.
+    private static final int REPORTS_PER_PRUNE = 120;
+
+    private final Shipping shipping;
+    private final long writer = new SecureRandom().nextLong();
+
+    /// A timeline stays for the retention, because its next leader may be unable to report.
+    private final Map<String, TimelineCoverage> timelines = new HashMap<>();
+
+    private long reports;
+    private boolean failing;
+
+    CoverageReporter(Shipping shipping) {
+        this.shipping = shipping;
+    }
+
+    void report(List<HostedTenant> led) {
+        Ownership ownership = shipping.ownership();
+        Owners.Settings settings = ownership.owners().settingsOf(ownership.life());
+        if (settings == null || ownership.isInDoubt()) {
+            return;
+        }
+        long now = Instant.now().getEpochSecond();
+        long oldest = now - shipping.schedule().retention().toSeconds();
+        timelines.values().removeIf(known -> known.second() < oldest);
+        try {
+            led.forEach(tenant -> note(tenant.backup(), now));
+            Continuity.requireKey(shipping.store(), settings.keyId());
+            if (reports++ % REPORTS_PER_PRUNE == 0) {
+                TimelineCoverage.prune(shipping.store(), oldest);
+            }
+            new TimelineCoverage.Report(writer, reports, now)
+                    .write(shipping.store(), timelines.values());
+            failing = false;
+        } catch (IOException | StoreUnavailableException e) {
+            if (!failing) {
+                LOG.warn(
+                        "the time that the backup covers was not recorded, and is tried again: {}",
+                        e.getMessage());
+            }
+            failing = true;
+        }
+    }
+
+    private void note(TenantBackup tenant, long now) {
+        BackupMark mark = tenant.getMark();
+        boolean idle = tenant.getRevision() == mark.getRevision();
+        // A failed segment may hold a change of the users, which has no revision.
+        if (tenant.getRestorable() && (!idle || mark.getSegmentFailure().isEmpty())) {
+            timelines.put(
+                    mark.getTimeline(),
+                    new TimelineCoverage(
+                            mark.getTimeline(),
+                            mark.getSequence(),
+                            idle ? now : tenant.getUnsavedSecond(),
+                            idle));
+        }
+    }
+}
