@@ -35,6 +35,7 @@ record ClusterHeaders(UUID clusterId, ClusterLife life)
     /// The methods by which nodes compare their lives and their catalogs. They store nothing.
     private static final Set<String> ACROSS_LIVES =
             Set.of(
+                    GroupsGrpc.getIntroduceMethod().getFullMethodName(),
                     GroupsGrpc.getGreetMethod().getFullMethodName(),
                     GroupsGrpc.getReadCatalogMethod().getFullMethodName(),
                     GroupsGrpc.getDisputeCatalogMethod().getFullMethodName());

@@ -75,6 +75,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
     private @Nullable Map<String, ByteString> lastValues;
     private @Nullable PrefixWatch watch;
     private long clusterId;
+    private long confirmedRevision;
     private long copiedNanos;
     private String copiedDigest = "";
     private boolean copyFails;
@@ -198,6 +199,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
                     loaded.documents().digest(),
                     age.toSeconds());
             takeUp(loaded.documents(), nanos.getAsLong() - age.toNanos());
+            confirmedRevision = loaded.revision();
             copiedDigest = loaded.documents().digest();
             copiedNanos = nanos.getAsLong() - age.toNanos();
         } catch (IOException e) {
@@ -292,7 +294,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         clusterId = reading.clusterId();
         Map<String, ByteString> values = reading.values();
         if (values.equals(lastValues)) {
-            confirm(reading.askedNanos());
+            confirm(reading);
             return;
         }
         PrefixWatch open = watch;
@@ -311,10 +313,22 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
 
     private void consider(ManifestDocuments documents, Reading reading) {
         ManifestDocuments before = cache.held().documents();
-        List<Problem> problems =
-                before == null ? List.of() : ManifestSteps.problems(before, documents);
+        List<Problem> problems = new ArrayList<>();
+        if (before != null) {
+            problems.addAll(ManifestSteps.problems(before, documents));
+            problems.addAll(
+                    ManifestSteps.problemsOfRollback(
+                            before,
+                            documents,
+                            key -> {
+                                Reading.Entry entry = reading.entries().get(key);
+                                return (entry == null ? reading.revision() : entry.modRevision())
+                                        <= confirmedRevision;
+                            }));
+        }
         if (problems.isEmpty()) {
             refused = null;
+            confirmedRevision = reading.revision();
             takeUp(documents, reading.askedNanos());
             keepCopy();
         } else {
@@ -324,11 +338,12 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
 
     /// Confirms the manifest after a read that returned unchanged documents, unless they were
     /// rejected.
-    private void confirm(long askedNanos) {
+    private void confirm(Reading reading) {
         ManifestCache.Held held = cache.held();
         ManifestDocuments documents = held.documents();
         if (refused == null && documents != null) {
-            cache.confirm(held.manifest(), documents, askedNanos);
+            confirmedRevision = reading.revision();
+            cache.confirm(held.manifest(), documents, reading.askedNanos());
             keepCopy();
         }
     }
@@ -372,7 +387,10 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             return;
         }
         try {
-            copy.store(documents, Duration.ofNanos(nanos.getAsLong() - held.confirmedNanos()));
+            copy.store(
+                    documents,
+                    confirmedRevision,
+                    Duration.ofNanos(nanos.getAsLong() - held.confirmedNanos()));
             copiedDigest = documents.digest();
             copiedNanos = held.confirmedNanos();
             copyFails = false;

@@ -48,16 +48,18 @@ final class ManifestCopyFile {
     /// The contents of the file.
     ///
     /// @param age the time since the control plane confirmed the documents, or null if unknown
-    record Loaded(ManifestDocuments documents, @Nullable Duration age) {}
+    /// @param revision the control plane's revision at that time, or 0 if unknown
+    record Loaded(ManifestDocuments documents, long revision, @Nullable Duration age) {}
 
     /// Replaces the copy.
     ///
     /// @param age the time since the control plane confirmed the documents
-    void store(ManifestDocuments documents, Duration age) throws IOException {
+    void store(ManifestDocuments documents, long revision, Duration age) throws IOException {
         UptimeClock.Instant now = clock.now();
         ManifestCopy.Builder copy =
                 ManifestCopy.newBuilder()
                         .setDigest(documents.digest())
+                        .setConfirmedRevision(revision)
                         .setBootId(now.bootId())
                         .setConfirmedUptimeMs(now.uptimeMs() - age.toMillis())
                         .setConfirmedWallMs(now.wallMs() - age.toMillis());
@@ -138,7 +140,7 @@ final class ManifestCopyFile {
                             "%s is of another version: found manifest %s; allowed %s"
                                     .formatted(file, documents.digest(), copy.getDigest()));
                 }
-                yield new Loaded(documents, age(copy));
+                yield new Loaded(documents, copy.getConfirmedRevision(), age(copy));
             }
             case ManifestDocuments.Outcome.Refused refused ->
                     throw new IOException(

@@ -31,13 +31,16 @@ record Address(Object host, int port) {
         return port >= 1 && port <= PORT_MAX && !isNone ? new Address(host, port) : null;
     }
 
-    private static Object host(String host) {
+    /// Returns a key that is equal for all spellings of a host.
+    static Object host(String host) {
         if (Character.isLetter(host.charAt(0))) {
             return host.toLowerCase(Locale.ROOT);
         }
         try {
             return InetAddress.ofLiteral(
-                    host.startsWith("[") ? host.substring(1, host.length() - 1) : host);
+                    host.startsWith("[") && host.endsWith("]")
+                            ? host.substring(1, host.length() - 1)
+                            : host);
         } catch (IllegalArgumentException aName) {
             return host.toLowerCase(Locale.ROOT);
         }

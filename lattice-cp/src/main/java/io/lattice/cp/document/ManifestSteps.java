@@ -1,12 +1,20 @@
 package io.lattice.cp.document;
 
 import io.lattice.proto.manifest.GroupDocument;
+import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Validates the transition from one manifest (the cluster's tenants and Raft groups) to the next.
 /// A tenant may not lower its routing epoch (the counter that invalidates commands routed earlier),
@@ -64,6 +72,90 @@ public final class ManifestSteps {
                                         stay(former)
                                                 + ": `lattice tenant` sets these fields, so begin"
                                                 + " with what `lattice cp show` prints"));
+                    }
+                });
+        return problems;
+    }
+
+    /// Returns the problems of a control plane that has gone back in time, and would admit clients again.
+    ///
+    /// @param isOld tests by its key whether a document was last changed before `before` was read
+    public static List<Problem> problemsOfRollback(
+            ManifestDocuments before, ManifestDocuments after, Predicate<String> isOld) {
+        Set<String> revoked = new HashSet<>(before.access().getRevokedList());
+        listings(before).values().forEach(listed -> listed.forEach(revoked::remove));
+        List<Problem> problems = new ArrayList<>();
+        listings(after)
+                .forEach((key, listed) -> {
+                    List<String> again = listed.stream().filter(revoked::contains).toList();
+                    if (!again.isEmpty() && isOld.test(key)) {
+                        problems.add(
+                                new Problem(
+                                        key,
+                                        "",
+                                        "the revoked identities "
+                                                + again
+                                                + " in a control plane that has gone back in time",
+                                        "a document without them, which `lattice cp apply` stores"));
+                    }
+                });
+        List<String> administrators = before.access().getAdministratorsList();
+        if (!administrators.isEmpty()
+                && after.access().getAdministratorsCount() == 0
+                && isOld.test(ManifestDocuments.ACCESS)) {
+            problems.add(
+                    new Problem(
+                            ManifestDocuments.ACCESS,
+                            "administrators",
+                            "none in a control plane that has gone back in time",
+                            "one or more, such as " + administrators + ", which are in force"));
+        }
+        return problems;
+    }
+
+    /// Returns the identities that each document lists, by its key.
+    private static Map<String, List<String>> listings(ManifestDocuments documents) {
+        Map<String, List<String>> listings = new TreeMap<>();
+        listings.put(ManifestDocuments.ACCESS, documents.access().getAdministratorsList());
+        documents
+                .tenants()
+                .forEach((name, tenant) ->
+                        listings.put(
+                                ManifestDocuments.TENANTS + name,
+                                tenant.getIdentities().getCertificatesList()));
+        return listings;
+    }
+
+    /// Returns a problem for each host of a node that a tenant lists for the first time. The node's certificate has that identity.
+    ///
+    /// @param before the tenants' documents before the edit, by name
+    public static List<Problem> listedNodes(
+            Map<String, TenantDocument> before, ManifestDocuments after) {
+        Set<Object> hosts =
+                Stream.concat(
+                                after.nodes().values().stream().map(NodeDocument::getRaftAddress),
+                                after.groups().values().stream()
+                                        .flatMap(group -> group.getReplicasList().stream())
+                                        .map(Replica::getRaftAddress))
+                        .map(address -> Objects.requireNonNull(Address.parse(address)).host())
+                        .collect(Collectors.toSet());
+        List<Problem> problems = new ArrayList<>();
+        after.tenants()
+                .forEach((name, tenant) -> {
+                    List<String> former =
+                            before.getOrDefault(name, TenantDocument.getDefaultInstance())
+                                    .getIdentities()
+                                    .getCertificatesList();
+                    for (String identity : tenant.getIdentities().getCertificatesList()) {
+                        if (!former.contains(identity) && hosts.contains(Address.host(identity))) {
+                            problems.add(
+                                    new Problem(
+                                            ManifestDocuments.TENANTS + name,
+                                            "identities.certificates",
+                                            JsonDocument.quote(identity)
+                                                    + ", which a node's certificate has",
+                                            "an identity that only the tenant's clients have"));
+                        }
                     }
                 });
         return problems;

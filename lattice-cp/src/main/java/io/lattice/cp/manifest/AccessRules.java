@@ -1,5 +1,9 @@
 package io.lattice.cp.manifest;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 
@@ -13,9 +17,31 @@ public record AccessRules(
     /// The rules of a cluster without an access document.
     public static final AccessRules NONE = new AccessRules(Set.of(), Set.of(), Map.of());
 
+    private static final String CONCEALED = "sha256:";
+    private static final int DIGEST_BYTES = 12;
+
     public AccessRules {
         administrators = Set.copyOf(administrators);
         revoked = Set.copyOf(revoked);
         firstTenants = Map.copyOf(firstTenants);
+    }
+
+    /// Returns a digest that stands for an identity among the revoked ones, without naming it.
+    public static String concealed(String identity) {
+        if (identity.startsWith(CONCEALED)) {
+            return identity;
+        }
+        byte[] digest = Sha256.digest(identity.getBytes(StandardCharsets.UTF_8));
+        return CONCEALED
+                + Base64.getUrlEncoder().encodeToString(Arrays.copyOf(digest, DIGEST_BYTES));
+    }
+
+    /// Returns whether one of these identities is revoked, by its name or by its digest.
+    public static boolean revokes(Collection<String> revoked, Set<String> identities) {
+        return !revoked.isEmpty()
+                && identities.stream()
+                        .anyMatch(identity ->
+                                revoked.contains(identity)
+                                        || revoked.contains(concealed(identity)));
     }
 }

@@ -45,17 +45,17 @@ class ManifestCopyFileTest {
 
     @Test
     void ageGoesOnWhileTheNodeIsDown() throws IOException {
-        copy().store(DOCUMENTS, Duration.ofSeconds(2));
+        copy().store(DOCUMENTS, 1, Duration.ofSeconds(2));
         uptimeMs += 5_000;
         wallMs += 5_000;
 
         assertThat(copy().load())
-                .isEqualTo(new ManifestCopyFile.Loaded(DOCUMENTS, Duration.ofMillis(7_010)));
+                .isEqualTo(new ManifestCopyFile.Loaded(DOCUMENTS, 1, Duration.ofMillis(7_010)));
     }
 
     @Test
     void aWallClockSetBackDoesNotMakeItYounger() throws IOException {
-        copy().store(DOCUMENTS, Duration.ZERO);
+        copy().store(DOCUMENTS, 1, Duration.ZERO);
         uptimeMs += 60_000;
         wallMs -= 3_600_000;
 
@@ -64,7 +64,7 @@ class ManifestCopyFileTest {
 
     @Test
     void aWallClockThatSaysMoreIsBelieved() throws IOException {
-        copy().store(DOCUMENTS, Duration.ZERO);
+        copy().store(DOCUMENTS, 1, Duration.ZERO);
         uptimeMs += 1_000;
         wallMs += 3_600_000;
 
@@ -73,15 +73,15 @@ class ManifestCopyFileTest {
 
     @Test
     void inAnotherBootNobodyKnowsTheAge() throws IOException {
-        copy().store(DOCUMENTS, Duration.ZERO);
+        copy().store(DOCUMENTS, 1, Duration.ZERO);
         bootId = "boot-2";
 
-        assertThat(copy().load()).isEqualTo(new ManifestCopyFile.Loaded(DOCUMENTS, null));
+        assertThat(copy().load()).isEqualTo(new ManifestCopyFile.Loaded(DOCUMENTS, 1, null));
     }
 
     @Test
     void anUptimeThatWentBackTellsNoAge() throws IOException {
-        copy().store(DOCUMENTS, Duration.ZERO);
+        copy().store(DOCUMENTS, 1, Duration.ZERO);
         uptimeMs -= 1;
 
         assertThat(copy().load().age()).isNull();
@@ -89,8 +89,8 @@ class ManifestCopyFileTest {
 
     @Test
     void aLaterCopyReplacesTheOneBeforeAndLeavesNothingElse() throws IOException {
-        copy().store(DOCUMENTS, Duration.ZERO);
-        copy().store(documents("h2:2380"), Duration.ZERO);
+        copy().store(DOCUMENTS, 1, Duration.ZERO);
+        copy().store(documents("h2:2380"), 1, Duration.ZERO);
 
         assertThat(copy().load().documents()).isEqualTo(documents("h2:2380"));
         try (var files = Files.list(directory)) {
@@ -100,18 +100,18 @@ class ManifestCopyFileTest {
 
     @Test
     void whatACrashLeftHalfWrittenDoesNotMatter() throws IOException {
-        copy().store(DOCUMENTS, Duration.ZERO);
+        copy().store(DOCUMENTS, 1, Duration.ZERO);
         Files.writeString(directory.resolve("MANIFEST.new"), "sha256:half");
 
         assertThat(copy().load().documents()).isEqualTo(DOCUMENTS);
-        copy().store(documents("h2:2380"), Duration.ZERO);
+        copy().store(documents("h2:2380"), 1, Duration.ZERO);
         assertThat(copy().load().documents()).isEqualTo(documents("h2:2380"));
     }
 
     /// Whichever bit is wrong, the time of the confirmation included, the file isn't used.
     @Test
     void anyDamageIsSeen() throws IOException {
-        copy().store(DOCUMENTS, Duration.ZERO);
+        copy().store(DOCUMENTS, 1, Duration.ZERO);
         Path file = directory.resolve("MANIFEST");
         byte[] good = Files.readAllBytes(file);
         long seed = 42;

@@ -290,7 +290,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     @Override
     public void updateTenant(UpdateTenantRequest request, StreamObserver<TenantStatus> observer) {
         String caller = Tenant.current().name();
-        change(observer, () -> parts.tenants().update(request, caller));
+        change(
+                observer,
+                () -> {
+                    TenantStatus status = parts.tenants().update(request, caller);
+                    parts.access().enforce(request);
+                    return status;
+                });
     }
 
     @Override

@@ -2,47 +2,137 @@ package io.lattice.gateway.admission;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import io.lattice.gateway.security.PeerCheck;
+import io.lattice.gateway.security.SwappableTls;
+import io.lattice.proto.peer.GroupsGrpc;
 import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// Tells the certificates of nodes from those of tenants, where one CA has issued both.
+/// Tells the certificates of nodes from those of clients, where one CA has issued both.
 ///
-/// A certificate is not a node's if it has an identity that a tenant lists or that is revoked. The
-/// identities of this node's certificate, and of those that other nodes have presented at their
-/// addresses, do not count. A listed name such as `localhost` therefore splits no cluster.
-/// Thread-safe.
+/// A certificate is a node's if it has exactly the identities of this node's, of one that a node has
+/// presented at its address, or of one that a node has introduced there. Any other is refused if a tenant
+/// lists one of its identities, or has listed it. In a closed cluster it must also be valid for a node's
+/// host, or be an administrator's. Thread-safe.
 public final class NodeIdentities {
-    /// The limit of each cache. A forgotten node is learned again at the next connection to it.
+    /// The limit of each cache. A forgotten node is learned again from its next introduction.
     private static final int CACHED_MAX = 10_000;
 
+    private static final String INTRODUCE = GroupsGrpc.getIntroduceMethod().getFullMethodName();
+    private static final String GREET = GroupsGrpc.getGreetMethod().getFullMethodName();
+    private static final String READ_CATALOG =
+            GroupsGrpc.getReadCatalogMethod().getFullMethodName();
+
     private final Supplier<Tenants> tenants;
-    private final Cache<String, Boolean> ofNodes =
-            CacheBuilder.newBuilder().maximumSize(CACHED_MAX).build();
+    private final Administration rules;
+    private final @Nullable SwappableTls calling;
+    private final Set<Set<String>> ofNodes =
+            Collections.newSetFromMap(
+                    CacheBuilder.newBuilder()
+                            .maximumSize(CACHED_MAX)
+                            .<Set<String>, Boolean>build()
+                            .asMap());
     private final Cache<X509Certificate, Set<String>> parsed =
             CacheBuilder.newBuilder().weakKeys().maximumSize(CACHED_MAX).build();
+    private final AtomicBoolean refused = new AtomicBoolean();
+    private volatile Peers peers = new Peers(Set.of(), Oldest.CURRENT, false);
 
-    public NodeIdentities(Supplier<Tenants> tenants) {
-        this.tenants = tenants;
+    /// The rules of the oldest version that a node runs. Such a node cannot introduce itself. Its own port
+    /// is as lenient, so following its rules opens nothing.
+    public enum Oldest {
+        ADMITS_TENANTS,
+        ADMITS_UNLISTED,
+        CURRENT
     }
 
-    /// Records a certificate that is known to be a node's.
-    public void add(X509Certificate certificate) {
-        ClientIdentities.of(certificate).forEach(identity -> ofNodes.put(identity, true));
+    /// What is known of the cluster's nodes.
+    ///
+    /// @param hosts the hosts of their Raft addresses
+    /// @param awaitsCaller whether a node may be joining with a certificate that is valid for no host. It
+    ///     reads the catalog before it opens its own port
+    public record Peers(Set<String> hosts, Oldest oldest, boolean awaitsCaller) {}
+
+    /// Creates the knowledge of one node.
+    ///
+    /// @param calling the TLS of this node's calls to others, or null for plain text
+    public NodeIdentities(
+            Supplier<Tenants> tenants, Administration rules, @Nullable SwappableTls calling) {
+        this.tenants = tenants;
+        this.rules = rules;
+        this.calling = calling;
+    }
+
+    /// Returns the certificate with which this node calls the others, or null if it has none.
+    public @Nullable X509Certificate own() {
+        return calling == null ? null : calling.certificate();
+    }
+
+    /// Returns the identities of a certificate.
+    public Set<String> of(X509Certificate certificate) {
+        return parsed.asMap().computeIfAbsent(certificate, ClientIdentities::of);
+    }
+
+    /// Records the identities of a certificate that is known to be a node's.
+    public void add(Collection<String> identities) {
+        ofNodes.add(Set.copyOf(identities));
+    }
+
+    public void setPeers(Peers known) {
+        peers = known;
     }
 
     /// Returns whether a node's certificate is known to have an identity.
     public boolean contains(String identity) {
-        return ofNodes.getIfPresent(identity) != null;
+        return ofNodes.stream().anyMatch(identities -> identities.contains(identity));
     }
 
-    /// Returns whether a certificate belongs or has belonged to a tenant.
-    public boolean isOfTenant(X509Certificate certificate) {
+    /// Returns whether a caller was refused since the last call of this method.
+    public boolean takeRefused() {
+        return refused.getAndSet(false);
+    }
+
+    /// Returns why a certificate may not call a method on the Raft port, or null if it may.
+    public @Nullable String refusal(X509Certificate certificate, String method) {
+        Set<String> identities = of(certificate);
+        Peers known = peers;
+        if (ofNodes.contains(identities)
+                || method.equals(INTRODUCE)
+                || known.oldest == Oldest.ADMITS_TENANTS) {
+            return null;
+        }
         Tenants now = tenants.get();
-        return parsed.asMap().computeIfAbsent(certificate, ClientIdentities::of).stream()
-                .anyMatch(identity ->
-                        (!now.listing(identity).isEmpty()
-                                        || now.access().revoked().contains(identity))
-                                && !contains(identity));
+        boolean ofHost =
+                known.hosts.stream().anyMatch(host -> PeerCheck.isGoodFor(certificate, host));
+        for (String identity : identities) {
+            // A listed name that nodes share, such as localhost, must not keep a new node out.
+            if ((!now.listing(identity).isEmpty() || now.revokes(Set.of(identity)))
+                    && !(ofHost && contains(identity))) {
+                refused.set(true);
+                return "found a certificate with the identity %s, which a tenant lists or which is revoked; allowed a node's"
+                        .formatted(identity);
+            }
+        }
+        // A restored copy learns from a greeting that its original runs.
+        if (ofHost
+                || admitsUnlisted(now)
+                || known.oldest == Oldest.ADMITS_UNLISTED
+                || method.equals(GREET)
+                || (known.awaitsCaller && method.equals(READ_CATALOG))
+                || Rights.of(Client.checked(identities, null), rules, now).listedAdministrator()) {
+            return null;
+        }
+        refused.set(true);
+        return "found a certificate that is valid for no node's address in a closed cluster; allowed a node's, once `lattice node add` or `etcdctl member add` has added the node";
+    }
+
+    /// A first group that has lost its catalog must hear the surviving nodes, although its configuration closes it.
+    private boolean admitsUnlisted(Tenants now) {
+        return now.access().administrators().isEmpty()
+                && (rules.defaultTenantOpen() || now.count() == 1);
     }
 }

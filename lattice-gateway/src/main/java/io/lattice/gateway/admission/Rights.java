@@ -1,5 +1,6 @@
 package io.lattice.gateway.admission;
 
+import io.lattice.cp.manifest.AccessRules;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -31,7 +32,8 @@ record Rights(
         if (!permitted.isEmpty()) {
             return new Rights(permitted, preferred(client, permitted, tenants), administrator);
         }
-        return !administrator && client.isIn(tenants.access().revoked())
+        return !administrator
+                        && AccessRules.revokes(tenants.access().revoked(), client.identities())
                 ? NONE
                 : unlisted(client, administrator, rules.isOpen(tenants.access()), tenants);
     }

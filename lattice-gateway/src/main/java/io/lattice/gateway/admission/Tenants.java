@@ -1,12 +1,15 @@
 package io.lattice.gateway.admission;
 
 import com.google.common.collect.Iterables;
+import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.AccessRules;
 import io.lattice.cp.manifest.Manifest;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -119,6 +122,17 @@ public final class Tenants {
     /// Returns the administrators and the revoked identities.
     public AccessRules access() {
         return manifest.access();
+    }
+
+    boolean revokes(Set<String> identities) {
+        return AccessRules.revokes(access().revoked(), identities);
+    }
+
+    /// Returns the documents that a snapshot of a keyspace carries. Only the default tenant's has any.
+    public Map<String, String> snapshotAccess(int keyspace) throws IOException {
+        return defaultTenant != null && defaultTenant.keyspace() == keyspace
+                ? SnapshotAccess.of(manifest, defaultTenant.name())
+                : Map.of();
     }
 
     Map<String, Tenant> byName() {

@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
@@ -41,6 +42,7 @@ import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.QuotaSize;
 import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /// Implements etcd's Maintenance gRPC service (`etcdserverpb.Maintenance`): status, data hashes,
 /// alarms, defragmentation, snapshots, downgrade requests and leadership transfer. Hashes, alarms,
@@ -86,9 +88,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             FairExecutor scans,
             LinearizableGate gate,
             ResponseMemory answers,
-            Pool snapshotPlaces) {
+            Pool snapshotPlaces,
+            Supplier<Tenants> tenants) {
         this.gate = gate;
-        this.snapshots = new SnapshotStreams(group, answers, snapshotPlaces);
+        this.snapshots = new SnapshotStreams(group, answers, snapshotPlaces, tenants);
         this.group = group;
         this.headers = headers;
         this.space = space;

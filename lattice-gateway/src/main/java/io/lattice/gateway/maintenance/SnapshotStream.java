@@ -4,6 +4,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
@@ -48,6 +49,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
 
     private final GroupHandle group;
     private final ResponseMemory memory;
+    private final Tenants tenants;
     private final int keyspace;
     private final ServerCallStreamObserver<SnapshotResponse> call;
 
@@ -60,10 +62,12 @@ final class SnapshotStream implements ResponseMemory.Holder {
     SnapshotStream(
             GroupHandle group,
             ResponseMemory memory,
+            Tenants tenants,
             int keyspace,
             ServerCallStreamObserver<SnapshotResponse> call) {
         this.group = group;
         this.memory = memory;
+        this.tenants = tenants;
         this.keyspace = keyspace;
         this.call = call;
         call.setOnReadyHandler(this::wake);
@@ -116,10 +120,11 @@ final class SnapshotStream implements ResponseMemory.Holder {
             new QueryExecutor(view).requireServing(keyspace);
             KeyspaceSnapshot contents =
                     new KeyspaceSnapshot(
-                            view,
-                            keyspace,
-                            MaintenanceService.STORAGE_VERSION,
-                            () -> requireWanted(store));
+                                    view,
+                                    keyspace,
+                                    MaintenanceService.STORAGE_VERSION,
+                                    () -> requireWanted(store))
+                            .carrying(tenants.snapshotAccess(keyspace));
             BoltWriter.Layout layout = BoltWriter.measure(contents);
             Pieces pieces = new Pieces(layout.bytes(), store, claim);
             BoltWriter.write(contents, layout, pieces);

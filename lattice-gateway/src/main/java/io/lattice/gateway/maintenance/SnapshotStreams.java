@@ -4,9 +4,11 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.raft.GroupHandle;
+import java.util.function.Supplier;
 
 /// Starts the `Snapshot` calls of one Raft group and enforces each tenant's limit on concurrent
 /// snapshots. Each snapshot gets its own thread, because it scans all of the tenant's data twice
@@ -16,8 +18,11 @@ final class SnapshotStreams {
     private final GroupHandle group;
     private final ResponseMemory memory;
     private final Pool places;
+    private final Supplier<Tenants> tenants;
 
-    SnapshotStreams(GroupHandle group, ResponseMemory memory, Pool places) {
+    SnapshotStreams(
+            GroupHandle group, ResponseMemory memory, Pool places, Supplier<Tenants> tenants) {
+        this.tenants = tenants;
         this.places = places;
         this.group = group;
         this.memory = memory;
@@ -31,7 +36,7 @@ final class SnapshotStreams {
             call.onError(refusal.asRuntimeException());
             return;
         }
-        SnapshotStream stream = new SnapshotStream(group, memory, keyspace, call);
+        SnapshotStream stream = new SnapshotStream(group, memory, tenants.get(), keyspace, call);
         Thread.ofPlatform()
                 .name("lattice-snapshot")
                 .daemon()

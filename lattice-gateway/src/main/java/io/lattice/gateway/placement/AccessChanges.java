@@ -1,14 +1,19 @@
 package io.lattice.gateway.placement;
 
 import io.grpc.Status;
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.Revocations;
 import io.lattice.cp.manifest.AccessRules;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Client;
 import io.lattice.proto.admin.AccessStatus;
+import io.lattice.proto.admin.UpdateTenantRequest;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 
-/// Closes the cluster, and describes who may use it. The methods block, and throw
+/// Closes the cluster, completes revocations, and describes who may use it. The methods block, and throw
 /// [StatusRuntimeException]. Thread-safe.
 public final class AccessChanges {
     private static final int ADMINISTRATORS_MAX = 100;
@@ -41,7 +46,38 @@ public final class AccessChanges {
                                         .clearAdministrators()
                                         .addAllAdministrators(new TreeSet<>(administrators))
                                         .build()));
-        return describe(true, caller);
+        Set<String> unconfirmed = new RevocationFence(catalog).enforce(_ -> true);
+        return describe(false, caller).toBuilder().addAllUnconfirmedNodes(unconfirmed).build();
+    }
+
+    /// Makes a stored update hold on every node, if it may have revoked an identity.
+    public void enforce(UpdateTenantRequest update) throws InterruptedException {
+        if (changesIdentities(update)) {
+            var _ = new RevocationFence(catalog).enforce(update.getName()::equals);
+        }
+    }
+
+    /// Returns whether an update concerns a tenant's certificates or server names.
+    public static boolean changesIdentities(UpdateTenantRequest update) {
+        return update.getSettings().hasIdentities()
+                || update.getResetList().stream().anyMatch(path -> path.startsWith("identities"));
+    }
+
+    /// Makes one attempt to store the revocations that only nodes remember. It needs feature level 4.
+    ///
+    /// @param configured tests whether configuration files define the tenants, which then stays so
+    public void storeRemembered(BooleanSupplier configured) throws InterruptedException {
+        CatalogStore.Version seen = catalog.read();
+        DocumentDraft remembered = seen.draft();
+        DocumentDraft draft = seen.draft();
+        Revocations.add(catalog.accessInForce(), remembered);
+        Revocations.record(remembered, draft);
+        if (!draft.equals(seen.draft()) && catalog.hasIdentities(seen)) {
+            if (configured.getAsBoolean()) {
+                draft.tenants().clear();
+            }
+            var _ = seen.replaceBy(ClusterCatalog.validated(draft));
+        }
     }
 
     /// Describes the access to the node that the caller has called.

@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 import io.grpc.Status;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
+import io.lattice.cp.manifest.AccessRules;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Client;
 import io.lattice.gateway.admission.NodeIdentities;
@@ -78,7 +79,7 @@ public record AccessEdits(Supplier<Tenants> tenants, NodeIdentities nodes, Strin
         if (!listing.isEmpty()) {
             return alone || listing.contains(defaultTenant);
         }
-        return !client.isIn(documents.access().getRevokedList())
+        return !AccessRules.revokes(documents.access().getRevokedList(), client.identities())
                 && (alone
                         || (caller.rules().defaultTenantOpen()
                                 && documents.tenants().containsKey(defaultTenant)));

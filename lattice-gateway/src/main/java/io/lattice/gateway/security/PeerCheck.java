@@ -126,7 +126,8 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
         }
     }
 
-    private static boolean isGoodFor(X509Certificate certificate, String host) {
+    /// Returns whether a certificate is valid for a host name or an IP address.
+    public static boolean isGoodFor(X509Certificate certificate, String host) {
         return SubjectNames.alternative(certificate, SubjectNames.DNS_NAME).stream()
                         .anyMatch(name -> matches(name, host))
                 || SubjectNames.alternative(certificate, SubjectNames.IP_ADDRESS).stream()

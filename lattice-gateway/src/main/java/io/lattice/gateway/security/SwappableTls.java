@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /// Provides a key manager and a trust manager whose certificates can be replaced while in use. This
 /// allows certificate rotation where the TLS context itself cannot be replaced. Each handshake uses
@@ -69,6 +70,11 @@ public final class SwappableTls implements TlsReloader.Use {
     public synchronized void observe(Consumer<X509Certificate> callback) {
         observer = callback;
         ownChain.stream().findFirst().ifPresent(callback);
+    }
+
+    /// Returns this side's current certificate, or null if it has none.
+    public synchronized @Nullable X509Certificate certificate() {
+        return ownChain.isEmpty() ? null : ownChain.getFirst();
     }
 
     /// A peer verifier that delegates to the latest peer rules.

@@ -80,6 +80,15 @@ class CpCommandTest {
         assertThat(refused.err())
                 .contains("routingEpoch: found 0; allowed 1 or more", "group: found \"g2\"");
 
+        Path posing =
+                file(
+                        "posing.json",
+                        MANIFEST.replace(
+                                "\"quotas\"",
+                                "\"identities\": {\"certificates\": [\"h1\"]}, \"quotas\""));
+        assertThat(apply(cp, null, "--yes", posing.toString()).err())
+                .contains("which a node's certificate has");
+
         etcdctl.run("put", "/clustor/v1/tenants/acme", "{oops").orThrow();
         Command.Result broken = lattice(null, connected(cp, "show"));
         assertThat(broken.exit()).isEqualTo(1);

@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
-import io.lattice.it.cluster.Command;
-import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
-import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.tenant.Certified;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -25,6 +23,8 @@ class ReassignedCertificateTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
     private static GrownCluster grown;
+    private static Certified operator;
+    private static Certified owner;
 
     @BeforeAll
     static void start() {
@@ -35,23 +35,12 @@ class ReassignedCertificateTest {
                                 LatticeKind.growing(1, ""), 1, CLUSTERS.directory("reassigned")),
                         1);
         grown.cluster().tls().issueClient("operator", "DNS:operator.example.com");
-        grown.cluster().tls().issueClient("owner", "DNS:owner.example.com");
-    }
-
-    /// Returns the words of a command, followed by the options that present a certificate.
-    private static String[] as(String certificate, String words) {
-        TestCertificates tls = grown.cluster().tls();
-        return "%s --cacert=%s --cert=%s.crt --key=%3$s.key"
-                .formatted(words, tls.ca(), tls.folder().resolve(certificate))
-                .split(" ");
-    }
-
-    private static Command.Result administer(String words) {
-        return grown.lattice(as("operator", words));
+        operator = new Certified(grown, "operator", "localhost");
+        owner = Certified.issue(grown, "owner");
     }
 
     private static String etcdctl(String words) {
-        return Etcdctl.of(grown.cluster(), 0).run(as("owner", words)).orThrow().out();
+        return owner.etcdctl(words).orThrow().out();
     }
 
     private static HttpResponse<String> call(ConsoleProcess console, String name, String json)
@@ -69,30 +58,30 @@ class ReassignedCertificateTest {
 
     @Test
     void anAdministratorCannotGiveAwayTheirOwnCertificate() {
-        administer("tenant create other").orThrow();
+        operator.lattice("tenant create other").orThrow();
 
-        assertThat(administer("tenant create mine --identity=operator").err())
+        assertThat(operator.lattice("tenant create mine --identity=operator").err())
                 .contains("own certificate, with the identities [operator,");
-        assertThat(administer("tenant set other --identity=operator.example.com").err())
+        assertThat(operator.lattice("tenant set other --identity=operator.example.com").err())
                 .contains("the caller's own certificate");
-        assertThat(administer("tenant list").orThrow().out()).doesNotContain("mine");
+        assertThat(operator.lattice("tenant list").orThrow().out()).doesNotContain("mine");
     }
 
     @Test
     void anOpenConsoleDoesNotWriteItsPlanIntoTheNewTenant()
             throws IOException, InterruptedException {
-        administer("tenant create first --identity=owner").orThrow();
+        operator.lattice("tenant create first --identity=owner").orThrow();
         etcdctl("put secret private");
         etcdctl("del secret");
         try (ConsoleProcess console =
                 ConsoleProcess.start(
                         grown.cluster(),
                         CLUSTERS.directory("console.log"),
-                        as("owner", "--write"))) {
+                        owner.presenting("--write"))) {
             assertThat(call(console, "plan-undo", "{\"revision\": 3}").body())
                     .contains("tenant first");
-            administer("tenant set first --identity=nobody").orThrow();
-            administer("tenant create second --identity=owner").orThrow();
+            operator.lattice("tenant set first --identity=nobody").orThrow();
+            operator.lattice("tenant create second --identity=owner").orThrow();
 
             assertThat(call(console, "undo", "{\"id\": 1}").body())
                     .contains("may not use the tenant");

@@ -430,10 +430,7 @@ class RecoveryPagesTest {
         Manual.Section steps = manual.open(RESTORE_SNAPSHOT);
         onEach(site.production(), steps.next(Host.STOP));
         onEach(site.g1, steps.next("snapshot restore"));
-        onEach(
-                site.g1,
-                "cat >>/etc/lattice/lattice.toml <<'END'\n%s\nEND"
-                        .formatted(steps.next("[admin]")));
+
         onEach(site.g1, steps.next(Host.START));
         site.g1.forEach(Host::awaitReady);
         assertThat(first.run(steps.next("endpoint health"))).contains("/last");

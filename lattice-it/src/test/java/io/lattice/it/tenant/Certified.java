@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -15,8 +16,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /// Calls a cluster with a certificate of its own, which has the server usage too.
-record Certified(GrownCluster grown, String name, String serverName) {
-    static Certified issue(GrownCluster grown, String name) {
+public record Certified(GrownCluster grown, String name, String serverName) {
+    public static Certified issue(GrownCluster grown, String name) {
         grown.cluster().tls().issueClient(name, "DNS:localhost");
         return new Certified(grown, name, "localhost");
     }
@@ -25,18 +26,25 @@ record Certified(GrownCluster grown, String name, String serverName) {
         return new Certified(grown, name, host);
     }
 
-    /// Runs `lattice` against the first node.
-    Command.Result lattice(String words) {
+    /// Returns the words of a command, followed by the options that present the certificate.
+    public String[] presenting(String words) {
         TestCertificates tls = grown.cluster().tls();
+        return "%s --cacert=%s --cert=%s.crt --key=%3$s.key"
+                .formatted(words, tls.ca(), tls.folder().resolve(name))
+                .split(" ");
+    }
+
+    /// Runs `lattice` against the first node.
+    public Command.Result lattice(String words) {
         List<String> command = new ArrayList<>(Tools.lattice());
-        command.addAll(List.of(words.split(" ")));
-        command.addAll(
-                List.of(
-                        "--endpoints=" + grown.cluster().clientUrl(0),
-                        "--cacert=" + tls.ca(),
-                        "--cert=" + tls.folder().resolve(name + ".crt"),
-                        "--key=" + tls.folder().resolve(name + ".key")));
+        command.addAll(List.of(presenting(words)));
+        command.add("--endpoints=" + grown.cluster().clientUrl(0));
         return Command.run(GrownCluster.LIMIT, command, "");
+    }
+
+    /// Runs `etcdctl` against the first node.
+    public Command.Result etcdctl(String words) {
+        return Etcdctl.of(grown.cluster(), 0).run(presenting(words));
     }
 
     <T> T call(int node, Function<Channel, T> call) {

@@ -19,6 +19,7 @@ import io.lattice.proto.etcdserverpb.MemberListRequest;
 import io.lattice.proto.etcdserverpb.MemberListResponse;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.ReadCatalogRequest;
 import java.nio.file.Path;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -130,6 +131,15 @@ class ClosedClusterTest {
                                         GroupsGrpc.newBlockingStub(channel)
                                                 .greet(GreetRequest.getDefaultInstance()));
 
+        assertThatThrownBy(() ->
+                        stranger.callPort(
+                                0,
+                                grown.cluster().node(0).raftPort(),
+                                channel ->
+                                        GroupsGrpc.newBlockingStub(channel)
+                                                .readCatalog(
+                                                        ReadCatalogRequest.getDefaultInstance())))
+                .hasMessageContaining("valid for no node's address");
         assertThatThrownBy(greet).hasMessageContaining("allowed a node's");
         assertThat(operator.lattice("tenant set posing --identity=localhost").err())
                 .contains("which a node's certificate has");

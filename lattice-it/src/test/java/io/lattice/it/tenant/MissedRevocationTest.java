@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -41,8 +43,10 @@ class MissedRevocationTest {
 
         cluster.kill(member);
         cluster.kill(relaying);
-        assertThat(operator.lattice("tenant set acme --identity=kept").orThrow().err())
-                .contains(cluster.node(member).name() + " has not confirmed");
+        Command.Result untold = operator.lattice("tenant set acme --identity=kept");
+        assertThat(untold.exit()).isEqualTo(1);
+        assertThat(untold.err())
+                .contains(cluster.node(member).name(), "group g2 could not record it");
         grown.await("a member knows the change", () -> revoked.get(1).equals(DENIED));
         cluster.kill(0);
         cluster.startNode(member);
@@ -53,6 +57,12 @@ class MissedRevocationTest {
                 () -> kept.get(member).equals("secret") && kept.get(relaying).equals("secret"));
         assertThat(revoked.get(member)).isEqualTo(DENIED);
         assertThat(revoked.get(relaying)).isIn(DENIED, "UNAVAILABLE");
+
+        cluster.startNode(0);
+        cluster.awaitReady(0);
+        grown.await(
+                "the command succeeds",
+                () -> operator.lattice("tenant set acme --identity=kept").exit() == 0);
     }
 
     @Test
@@ -86,5 +96,10 @@ class MissedRevocationTest {
         assertThat(former.get(0)).isEqualTo(DENIED);
         grown.await("the new disk has the revocation", () -> former.get(2).equals(DENIED));
         assertThat(Certified.issue(grown, "stranger").get(2)).isEmpty();
+        Path catalog = cluster.node(2).directory().resolve("data/CATALOG");
+        grown.await("the catalog has the revocation", () -> Files.exists(catalog));
+        assertThat(Files.readString(catalog, StandardCharsets.ISO_8859_1))
+                .contains("former")
+                .doesNotContain("tenants/");
     }
 }

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /// - If a caller's certificate has an extended key usage, it must allow server authentication,
 ///   because client certificates come from the same CA. This check is off if the port uses plain
 ///   text, or if the nodes call each other with client certificates.
-/// - A tenant's certificate is refused, whatever its usage.
+/// - A client's certificate is refused, whatever its usage ([PeerTls.Callers]).
 /// - A Ratis request that is addressed to another Raft identity ([RaftId]) is refused. Ratis checks
 ///   only the network address. A node that has lost its disk has a new identity at the old address,
 ///   and its responses would count for the old identity.
@@ -63,24 +63,24 @@ final class PeerGuard implements ServerInterceptor {
 
     private final ByteString self;
     private final boolean serversOnly;
-    private final Predicate<X509Certificate> ofTenant;
+    private final PeerTls.Callers callers;
     private final Predicate<UUID> isOpen;
     private final StoredVotes votes;
 
     /// Creates the guard of one node.
     ///
     /// @param serversOnly whether callers need a server certificate
-    /// @param ofTenant tests whether a certificate is a tenant's
+    /// @param callers decides which certificates are those of nodes
     /// @param isOpen tests whether this node has a group open
     PeerGuard(
             String raftId,
             boolean serversOnly,
-            Predicate<X509Certificate> ofTenant,
+            PeerTls.Callers callers,
             Predicate<UUID> isOpen,
             StoredVotes votes) {
         this.self = RaftPeerId.valueOf(raftId).toByteString();
         this.serversOnly = serversOnly;
-        this.ofTenant = ofTenant;
+        this.callers = callers;
         this.isOpen = isOpen;
         this.votes = votes;
     }
@@ -93,14 +93,15 @@ final class PeerGuard implements ServerInterceptor {
             return refuse(call, Status.PERMISSION_DENIED, "not served on this port");
         }
         X509Certificate leaf = certificate(call);
-        if (leaf != null && ofTenant.test(leaf)) {
-            return refuse(
-                    call,
-                    Status.PERMISSION_DENIED,
-                    "found a certificate with an identity that a tenant lists or that is revoked; allowed a node's");
-        }
         if (serversOnly && (leaf == null || !isServer(leaf))) {
             return refuse(call, Status.PERMISSION_DENIED, "not a certificate of a server");
+        }
+        String refusal =
+                leaf == null
+                        ? null
+                        : callers.refusal(leaf, call.getMethodDescriptor().getFullMethodName());
+        if (refusal != null) {
+            return refuse(call, Status.PERMISSION_DENIED, refusal);
         }
         return new Addressed<>(call, next.startCall(new Synced<>(call), headers));
     }

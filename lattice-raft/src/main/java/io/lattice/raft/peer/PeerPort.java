@@ -70,7 +70,7 @@ public record PeerPort(
                 new PeerGuard(
                         raftId,
                         tls != null && tls.port() != null && tls.serversOnly(),
-                        tls == null ? _ -> false : tls.ofTenant(),
+                        tls == null ? PeerTls.Callers.ANY : tls.callers(),
                         isOpen,
                         votes),
                 groups,

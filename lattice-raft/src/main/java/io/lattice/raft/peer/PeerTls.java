@@ -2,7 +2,6 @@ package io.lattice.raft.peer;
 
 import io.netty.handler.ssl.SslContext;
 import java.security.cert.X509Certificate;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param port supplies the context for each incoming connection; null if this node's own Raft port
 ///     uses plain text
 /// @param schemes decides which other nodes are dialled with TLS
-/// @param ofTenant tests whether a caller's certificate is a tenant's
+/// @param callers decides which certificates are those of nodes
 public record PeerTls(
         SslContext outgoing,
         KeyManager keyManager,
@@ -27,10 +26,19 @@ public record PeerTls(
         boolean serversOnly,
         @Nullable Supplier<SslContext> port,
         PeerSchemes schemes,
-        Predicate<X509Certificate> ofTenant) {
-    /// Returns a copy whose port refuses the certificates of tenants.
-    public PeerTls refusing(Predicate<X509Certificate> tenants) {
-        return new PeerTls(outgoing, keyManager, trustManager, serversOnly, port, schemes, tenants);
+        Callers callers) {
+    /// Decides which certificates may use the Raft port. It must not block.
+    @FunctionalInterface
+    public interface Callers {
+        Callers ANY = (_, _) -> null;
+
+        /// Returns why a certificate may not call a method, or null if it may.
+        @Nullable String refusal(X509Certificate certificate, String method);
+    }
+
+    /// Returns a copy whose port refuses the certificates of clients.
+    public PeerTls refusing(Callers check) {
+        return new PeerTls(outgoing, keyManager, trustManager, serversOnly, port, schemes, check);
     }
 
     /// Returns a copy with the same certificates that dials every address with TLS.
@@ -42,7 +50,7 @@ public record PeerTls(
                 serversOnly,
                 port,
                 PeerSchemes.alwaysTls(),
-                ofTenant);
+                callers);
     }
 
     /// Returns the context for dialling an address, or null if that is dialled in plain text.

@@ -7,6 +7,7 @@ import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.Problem;
 import io.lattice.cp.document.Revocations;
+import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.mvccpb.KeyValue;
@@ -91,6 +92,11 @@ public final class RestoredCatalog {
                     }
                 });
         return report;
+    }
+
+    /// Returns the documents that a snapshot of the default tenant carries.
+    public Map<String, String> snapshotAccess() throws IOException {
+        return SnapshotAccess.of(draft, StandaloneManifest.FIRST_TENANT);
     }
 
     /// Places all tenants in the first group, and forgets the other groups and their nodes.

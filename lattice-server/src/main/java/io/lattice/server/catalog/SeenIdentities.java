@@ -2,6 +2,7 @@ package io.lattice.server.catalog;
 
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Sets;
 import io.lattice.cp.manifest.AccessRules;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
@@ -14,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +35,7 @@ public final class SeenIdentities {
     private static final int SENT_MAX = 10_000;
 
     private final ManifestSource source;
+    private final Set<String> configuredAdministrators;
     private final CheckedFile<AccessDocument> file;
 
     // Guarded by this.
@@ -47,7 +50,10 @@ public final class SeenIdentities {
     /// Reads what the node has seen before.
     ///
     /// @throws IOException if the file is damaged
-    public SeenIdentities(Path dataDirectory, ManifestSource source) throws IOException {
+    public SeenIdentities(
+            Path dataDirectory, ManifestSource source, Set<String> configuredAdministrators)
+            throws IOException {
+        this.configuredAdministrators = configuredAdministrators;
         this.source = source;
         this.file = new CheckedFile<>(dataDirectory.resolve("LISTED"), AccessDocument.parser());
         this.saved = Objects.requireNonNullElse(file.read(), AccessDocument.getDefaultInstance());
@@ -67,10 +73,11 @@ public final class SeenIdentities {
                                 .identities()
                                 .forEach(identity -> tenants.put(identity, name)));
 
+        Set<String> administrators = Sets.union(stored.administrators(), configuredAdministrators);
         revoked.addAll(stored.revoked());
         revoked.addAll(listed.keySet());
-        revoked.removeIf(identity ->
-                tenants.containsKey(identity) || stored.administrators().contains(identity));
+        revoked.removeIf(
+                identity -> tenants.containsKey(identity) || administrators.contains(identity));
         while (revoked.size() > REVOKED_MAX) {
             revoked.removeFirst();
         }
@@ -89,7 +96,7 @@ public final class SeenIdentities {
                         listed.put(identity, "");
                     }
                 });
-        stored.administrators().forEach(identity -> listed.putIfAbsent(identity, ""));
+        administrators.forEach(identity -> listed.putIfAbsent(identity, ""));
         save();
         return manifest.withAccess(new AccessRules(stored.administrators(), revoked, first));
     }

@@ -7,6 +7,7 @@ import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.ManifestFiles;
 import io.lattice.cp.document.ManifestSteps;
 import io.lattice.cp.document.Problem;
+import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.config.ConfigException;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -94,13 +96,12 @@ final class CpApplyCommand implements Callable<Integer> {
             Reading reading,
             ManifestDocuments documents)
             throws IOException {
+        SortedMap<String, TenantDocument> former =
+                ManifestDocuments.readable(reading.values()).tenants();
         PrunedTenants pruned =
-                new PrunedTenants(
-                        notes,
-                        ManifestDocuments.readable(reading.values()).tenants(),
-                        documents.tenants(),
-                        spec.commandLine().getErr());
+                new PrunedTenants(notes, former, documents.tenants(), spec.commandLine().getErr());
         List<Problem> problems = new ArrayList<>(pruned.problems());
+        problems.addAll(ManifestSteps.listedNodes(former, documents));
         if (ManifestDocuments.parse(reading.values())
                 instanceof ManifestDocuments.Outcome.Good(ManifestDocuments before)) {
             problems.addAll(ManifestSteps.problemsOfEdit(before, documents));

@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import com.google.protobuf.ByteString;
+import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.RestoredState;
@@ -10,6 +12,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.SortedMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,19 +106,29 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             boolean mayLackWrites = !file.hasDigest() && !UnappliedWrites.requireNone(file);
             int keyspace = StandaloneManifest.keyspace(tenant);
             String origin = RestoredState.origin(file.digest(!skipHashCheck), keyspace, bump);
+            SortedMap<String, ByteString> catalog = SnapshotAccess.restored(file.catalog(), tenant);
             FileTrees.createPrivateDirectory(dataDirectory);
             KeyspaceRestore.Restored restored =
                     RestoredState.make(
                             dataDirectory,
-                            origin,
+                            // An older version restores the same file to another state.
+                            catalog.isEmpty() ? origin : origin + "-access",
                             database -> {
                                 KeyspaceRestore.Restored made =
                                         KeyspaceRestore.run(file, database, keyspace, bump);
+                                KeyspaceRestore.addKeyspace(
+                                        database, StandaloneManifest.CATALOG_KEYSPACE, catalog);
                                 member.leaveBeside(database);
                                 return made;
                             });
             done = true;
             report(restored, dataDirectory);
+            if (!catalog.isEmpty()) {
+                spec.commandLine()
+                        .getOut()
+                        .println(
+                                "lattice: the certificates that the original cluster kept from this data stay refused");
+            }
             if (mayLackWrites) {
                 warnOfUncheckedLog();
             }

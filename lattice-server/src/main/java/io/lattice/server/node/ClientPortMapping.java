@@ -70,9 +70,12 @@ final class ClientPortMapping {
                                 ? TenantAdmission.PlainText.NONE
                                 : TenantAdmission.PlainText.UNLISTED,
                 clientTls != null && !clientTls.needsCertificate(),
-                new Administration(
-                        Set.copyOf(config.admin().identities()),
-                        config.tenants().defaultTenantOpen()));
+                administration(config));
+    }
+
+    static Administration administration(LatticeConfig config) {
+        return new Administration(
+                Set.copyOf(config.admin().identities()), config.tenants().defaultTenantOpen());
     }
 
     /// Returns the port's limits.

@@ -36,6 +36,7 @@ import io.lattice.server.catalog.CatalogManifest;
 import io.lattice.server.catalog.IdentityExchange;
 import io.lattice.server.catalog.LifeKeeper;
 import io.lattice.server.catalog.OwnCatalog;
+import io.lattice.server.catalog.RememberedRevocations;
 import io.lattice.server.catalog.SeenIdentities;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.catalog.StaleCopies;
@@ -67,6 +68,8 @@ final class ClusterAccess implements AutoCloseable {
     private final SeenIdentities seen;
     private final SeenNames seenNames;
     private final IdentityExchange exchange;
+    private final NodeIntroductions introductions;
+    private final RememberedRevocations revocations;
     private final ClusterLife life;
     private final LifeKeeper lifeKeeper;
     private final CopyGuard copyGuard;
@@ -167,6 +170,11 @@ final class ClusterAccess implements AutoCloseable {
                                 .asRuntimeException();
                     });
         }
+        this.revocations = new RememberedRevocations(manifests.source(), tenants, parts.access());
+        this.introductions =
+                new NodeIntroductions(
+                        nodes, manifests.source(), client, () -> served(StandaloneManifest.GROUP));
+        service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());
         service.handle(GroupsGrpc.getGreetMethod(), this::greet);
         if (own != null && !cluster.join().isEmpty()) {
             own.awaitListed(cluster.raftAddress().toString());
@@ -204,6 +212,7 @@ final class ClusterAccess implements AutoCloseable {
                                 : List.of())
                 .setReachesGroup(reaches(request.getProbedGroup()))
                 .setFeatureLevel(FeatureLevel.own())
+                .setIntroduces(true)
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
                 .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))
                 .addAllClientUrls(
@@ -241,6 +250,7 @@ final class ClusterAccess implements AutoCloseable {
     void offer(RaftHost host, HostedGroups hosted) {
         groups = hosted;
         host.serve(service.bindService(), life);
+        introductions.start();
     }
 
     /// Waits until no other machine has this node's place. The first group's members agree on their
@@ -287,6 +297,9 @@ final class ClusterAccess implements AutoCloseable {
         seenNames.startSaving();
         if (!config.grpc().insecure()) {
             exchange.start();
+        }
+        if (!config.grpc().insecure()) {
+            revocations.start();
         }
         if (config.admin().balances()) {
             balancing.start();
@@ -351,6 +364,8 @@ final class ClusterAccess implements AutoCloseable {
         }
         lifeKeeper.close();
         exchange.close();
+        introductions.close();
+        revocations.close();
         if (own != null) {
             own.close();
         }

@@ -294,7 +294,8 @@ final class HostedGroup {
                                         node.fairScans(),
                                         gate,
                                         node.reads().memory(),
-                                        pools.of(Limit.SNAPSHOTS))
+                                        pools.of(Limit.SNAPSHOTS),
+                                        node.tenants())
                                 .bindService(),
                         new ClusterService(
                                         raft,

@@ -61,6 +61,7 @@ import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -143,12 +144,20 @@ public final class LatticeNode {
             peerTls.port().restrict(config.grpc().tlsProtocols(), config.grpc().cipherSuites());
         }
         this.manifests = Manifests.open(config, certificates);
-        SeenIdentities seen = new SeenIdentities(config.paths().dataDir(), manifests.source());
+        SeenIdentities seen =
+                new SeenIdentities(
+                        config.paths().dataDir(),
+                        manifests.source(),
+                        Set.copyOf(config.admin().identities()));
         SeenNames names = new SeenNames(config.paths().dataDir(), config.tenants().defaultTenant());
         this.tenants =
                 new LiveTenants(
                         () -> names.update(seen.update()), config.tenants().defaultTenant());
-        NodeIdentities nodes = new NodeIdentities(tenants);
+        NodeIdentities nodes =
+                new NodeIdentities(
+                        tenants,
+                        ClientPortMapping.administration(config),
+                        peerTls == null ? null : peerTls.connections());
         PeerTls dialing = RaftMapping.guardedTls(config.cluster(), peerTls, nodes);
         this.backup =
                 config.backup().to() == null ? null : new BackupShipper(config.backup(), life);

@@ -161,7 +161,7 @@ final class RaftMapping {
                         tls.callsAsServer(),
                         cluster.plainPort() ? null : tls.port()::context,
                         schemes(cluster),
-                        _ -> false);
+                        PeerTls.Callers.ANY);
     }
 
     /// Returns the TLS of a node that knows its tenants, and keeps their certificates off the Raft port.
@@ -171,8 +171,8 @@ final class RaftMapping {
         if (tls == null) {
             return null;
         }
-        tls.connections().observe(nodes::add);
-        return Objects.requireNonNull(peerTls(cluster, tls)).refusing(nodes::isOfTenant);
+        tls.connections().observe(certificate -> nodes.add(nodes.of(certificate)));
+        return Objects.requireNonNull(peerTls(cluster, tls)).refusing(nodes::refusal);
     }
 
     private static SslContext outgoing(SwappableTls tls) throws IOException {

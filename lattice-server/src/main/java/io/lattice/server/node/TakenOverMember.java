@@ -1,5 +1,6 @@
 package io.lattice.server.node;
 
+import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.security.NodeTls;
@@ -155,7 +156,9 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
         return new EtcdConversion(
                 etcd,
                 StandaloneManifest.keyspace(StandaloneManifest.FIRST_TENANT),
-                config.tenants().leaseTtlDefault().toSeconds());
+                config.tenants().leaseTtlDefault().toSeconds(),
+                StandaloneManifest.CATALOG_KEYSPACE,
+                file -> SnapshotAccess.restored(file.catalog(), StandaloneManifest.FIRST_TENANT));
     }
 
     /// Returns the commands that record the members, and the names of those that have started.

@@ -1,5 +1,6 @@
 package io.lattice.server.tenants;
 
+import io.lattice.gateway.placement.AccessChanges;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.client.EtcdClient;
@@ -55,9 +56,7 @@ final class TenantSetCommand extends AdminCommand {
             throw misused("found no setting to change; allowed one or more");
         }
         TenantStatus status = cluster.admin(admin -> admin.updateTenant(request.build()));
-        if (request.getSettings().hasIdentities()
-                || request.getResetList().stream()
-                        .anyMatch(path -> path.startsWith("identities"))) {
+        if (AccessChanges.changesIdentities(request.build())) {
             AccessWarnings.ofUnconfirmed(cluster, err());
             AccessWarnings.ofOpenCluster(cluster, err());
         }

@@ -22,7 +22,8 @@ class SeenIdentitiesTest {
     @TempDir Path directory;
 
     /// Starts a node whose tenants list one identity each, and returns its rules.
-    private AccessRules startWith(Map<String, String> identities) throws IOException {
+    private AccessRules startWith(Map<String, String> identities, String... administrators)
+            throws IOException {
         Duration ttl = Duration.ofMinutes(1);
         Map<String, StandaloneManifest.Entry> tenants = new HashMap<>();
         identities.forEach((name, identity) ->
@@ -36,7 +37,8 @@ class SeenIdentitiesTest {
                 new SeenIdentities(
                         directory,
                         new StandaloneManifest(
-                                tenants, List.of(new Manifest.Replica("n1", "h1:2380"))));
+                                tenants, List.of(new Manifest.Replica("n1", "h1:2380"))),
+                        Set.of(administrators));
         seen.startSaving();
         return seen.update().access();
     }
@@ -55,5 +57,12 @@ class SeenIdentitiesTest {
         assertThat(startWith(Map.of("b", "x")).firstTenants()).isEmpty();
         assertThat(startWith(Map.of("a", "x", "b", "x")).firstTenants())
                 .isEqualTo(Map.of("x", "b"));
+    }
+
+    @Test
+    void anAdministratorThatTheConfigurationNoLongerNamesIsRevoked() throws IOException {
+        assertThat(startWith(Map.of(), "first", "second").revoked()).isEmpty();
+        assertThat(startWith(Map.of(), "second").revoked()).containsExactly("first");
+        assertThat(startWith(Map.of(), "first").revoked()).containsExactly("second");
     }
 }

@@ -1,5 +1,6 @@
 package io.lattice.statemachine.backup;
 
+import com.google.protobuf.ByteString;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,17 +47,32 @@ public final class EtcdConversion {
     private final EtcdDirectory etcd;
     private final int keyspace;
     private final long leaseTtlMin;
+    private final int catalogKeyspace;
+    private final CatalogReader catalogs;
     private long reportedNanos = System.nanoTime();
     private long copiedBytes;
     private long replayed;
 
+    /// Selects and validates the documents of a catalog that a database has from a snapshot of Lattice.
+    @FunctionalInterface
+    public interface CatalogReader {
+        SortedMap<String, ByteString> read(SnapshotFile file) throws IOException;
+    }
+
     /// Creates the conversion of one member.
     ///
     /// @param leaseTtlMin the TTL in seconds to which etcd raises shorter ones
-    public EtcdConversion(EtcdDirectory etcd, int keyspace, long leaseTtlMin) {
+    public EtcdConversion(
+            EtcdDirectory etcd,
+            int keyspace,
+            long leaseTtlMin,
+            int catalogKeyspace,
+            CatalogReader catalogs) {
         this.etcd = etcd;
         this.keyspace = keyspace;
         this.leaseTtlMin = leaseTtlMin;
+        this.catalogKeyspace = catalogKeyspace;
+        this.catalogs = catalogs;
     }
 
     /// Creates the store, and returns its identifier.
@@ -68,9 +85,12 @@ public final class EtcdConversion {
             throws IOException {
         long bytes = Files.size(etcd.database());
         LOG.info("converting etcd's database of {} MB", bytes / 1_000_000);
+        SortedMap<String, ByteString> catalog;
         try (SnapshotFile file = SnapshotFile.open(etcd.database())) {
+            catalog = catalogs.read(file);
             KeyspaceRestore.ofMember(file, directory, keyspace, read -> report(read, bytes));
         }
+        KeyspaceRestore.addKeyspace(directory, catalogKeyspace, catalog);
         String digest;
         try (StateStore store =
                 StateStore.open(directory, StoreOptions.defaults(), new WatchHub(), AT_ONCE)) {
@@ -81,7 +101,7 @@ public final class EtcdConversion {
                     throw new IOException("its members cannot be recorded: " + refusal);
                 }
             }
-            digest = digest(store, members);
+            digest = digest(store, members, catalog);
             store.flush();
         }
         RestoredState.rewind(directory, StoreOptions.defaults(), /* keepMembers= */ true);
@@ -152,8 +172,9 @@ public final class EtcdConversion {
     }
 
     /// Returns a digest of the keys with their history, the leases, the alarms, the users and roles,
-    /// and the members.
-    private String digest(StateStore store, List<Command> members) {
+    /// the members and the catalog.
+    private String digest(
+            StateStore store, List<Command> members, SortedMap<String, ByteString> catalog) {
         MessageDigest digest = SnapshotFile.sha256();
         try (ReadView view = store.view()) {
             long revision = view.revision(keyspace);
@@ -176,6 +197,7 @@ public final class EtcdConversion {
                             .array());
         }
         members.forEach(command -> digest.update(command.toByteArray()));
+        catalog.values().forEach(document -> digest.update(document.toByteArray()));
         return HexFormat.of().formatHex(digest.digest(), 0, DIGEST_BYTES);
     }
 }

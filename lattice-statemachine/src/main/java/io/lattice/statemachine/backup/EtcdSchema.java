@@ -28,6 +28,7 @@ import java.util.HexFormat;
 /// | [#AUTH_USERS], [#AUTH_ROLES] | name | authpb.User, authpb.Role |
 /// | [#MEMBERS], [#MEMBERS_REMOVED] | member id | the member as JSON, `removed` |
 /// | [#CLUSTER] | `clusterVersion`, `downgrade` | text |
+/// | [#LATTICE_CATALOG], which etcd ignores | key of a catalog's document | JSON |
 final class EtcdSchema {
     static final String ALARM = "alarm";
     static final String AUTH = "auth";
@@ -35,6 +36,7 @@ final class EtcdSchema {
     static final String AUTH_USERS = "authUsers";
     static final String CLUSTER = "cluster";
     static final String KEY = "key";
+    static final String LATTICE_CATALOG = "lattice_catalog";
     static final String LEASE = "lease";
     static final String MEMBERS = "members";
     static final String MEMBERS_REMOVED = "members_removed";

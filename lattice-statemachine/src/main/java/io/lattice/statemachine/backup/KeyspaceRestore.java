@@ -1,5 +1,6 @@
 package io.lattice.statemachine.backup;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
@@ -21,6 +22,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
@@ -82,6 +85,29 @@ public final class KeyspaceRestore {
             var _ =
                     new KeyspaceRestore(file, new HistoryWriter(store, keyspace), false, progress)
                             .run(keyspace, 0);
+        }
+    }
+
+    /// Adds a keyspace with one revision to a store that was just created from a snapshot, unless there are no keys.
+    public static void addKeyspace(
+            Path directory, int keyspace, SortedMap<String, ByteString> keys) {
+        if (keys.isEmpty()) {
+            return;
+        }
+        try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults())) {
+            HistoryWriter writer = new HistoryWriter(store, keyspace);
+            long revision = Revision.EMPTY + 1;
+            int sub = 0;
+            for (Map.Entry<String, ByteString> key : keys.entrySet()) {
+                writer.put(
+                        new Revision(revision, sub++),
+                        ByteString.copyFromUtf8(key.getKey()),
+                        revision,
+                        1,
+                        0,
+                        key.getValue());
+            }
+            writer.finish(Keyspace.empty(keyspace).atRevision(revision), Revision.NEVER_COMPACTED);
         }
     }
 

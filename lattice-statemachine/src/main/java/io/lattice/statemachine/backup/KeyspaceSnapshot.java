@@ -22,6 +22,9 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /// Writes one keyspace (one tenant's data) at one revision as the contents of an etcd snapshot. The
@@ -41,6 +44,7 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
     private final int keyspace;
     private final String storageVersion;
     private final Runnable check;
+    private final SortedMap<String, String> catalog = new TreeMap<>();
 
     /// Creates the snapshot contents for a keyspace.
     ///
@@ -53,6 +57,12 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         this.keyspace = keyspace;
         this.storageVersion = storageVersion;
         this.check = check;
+    }
+
+    /// Adds the documents with which a restored cluster's catalog begins, and returns this snapshot.
+    public KeyspaceSnapshot carrying(Map<String, String> documents) {
+        catalog.putAll(documents);
+        return this;
     }
 
     /// Writes the snapshot file: the database, followed by its SHA-256.
@@ -77,6 +87,15 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         writer.bucket(EtcdSchema.CLUSTER);
         writer.bucket(EtcdSchema.KEY);
         writeHistory(writer);
+        if (!catalog.isEmpty()) {
+            writer.bucket(EtcdSchema.LATTICE_CATALOG);
+            for (Map.Entry<String, String> document : catalog.entrySet()) {
+                putNamed(
+                        writer,
+                        document.getKey(),
+                        document.getValue().getBytes(StandardCharsets.UTF_8));
+            }
+        }
         writer.bucket(EtcdSchema.LEASE);
         writeLeases(writer);
         writer.bucket(EtcdSchema.MEMBERS);

@@ -1,5 +1,6 @@
 package io.lattice.statemachine.backup;
 
+import com.google.protobuf.ByteString;
 import io.lattice.statemachine.bbolt.BoltException;
 import io.lattice.statemachine.bbolt.BoltFile;
 import io.lattice.statemachine.storage.KeyCodec;
@@ -11,7 +12,9 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// An open file in etcd's snapshot format. It is either a snapshot of etcd or Lattice, or a bbolt
@@ -58,6 +61,18 @@ public final class SnapshotFile implements AutoCloseable {
     /// data directory does not.
     public boolean hasDigest() throws IOException {
         return Files.size(path) % SECTOR_BYTES == DIGEST_BYTES;
+    }
+
+    /// Returns the documents of a catalog that the file carries, by key.
+    public Map<String, ByteString> catalog() throws IOException {
+        Map<String, ByteString> documents = new HashMap<>();
+        database.read(
+                EtcdSchema.LATTICE_CATALOG,
+                (key, value) ->
+                        documents.put(
+                                new String(key, StandardCharsets.UTF_8),
+                                ByteString.copyFrom(value)));
+        return documents;
     }
 
     BoltFile database() {

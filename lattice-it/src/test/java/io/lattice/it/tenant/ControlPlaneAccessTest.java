@@ -1,0 +1,125 @@
+package io.lattice.it.tenant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.manifest.ControlPlane;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Access under a control plane. Each node calls the others with a certificate that is valid for no node's host.
+@Tag("faults")
+class ControlPlaneAccessTest {
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    private static final String DENIED = "PERMISSION_DENIED";
+
+    private ControlPlane manifest;
+    private TestCluster cluster;
+    private GrownCluster grown;
+    private Certified operator;
+    private Certified kept;
+    private Certified revoked;
+
+    @Test
+    void aClosedClusterKeepsItsRevocations() throws IOException {
+        start();
+        close();
+        aMemberThatMissesARevocationIsFencedOff();
+        aControlPlaneThatGoesBackIsRefused();
+    }
+
+    private void start() throws IOException {
+        manifest = CLUSTERS.controlPlane();
+        cluster =
+                CLUSTERS.prepare(
+                        TestCluster.Plan.secure(
+                                LatticeKind.placed(manifest.section()),
+                                3,
+                                CLUSTERS.directory("placed")));
+        grown = new GrownCluster(cluster);
+        operator = Certified.issue(grown, "operator");
+        kept = Certified.issue(grown, "kept");
+        revoked = Certified.issue(grown, "revoked");
+        for (int node = 0; node < cluster.size(); node++) {
+            cluster.tls().issueClient("caller" + node, "DNS:caller.example.com");
+            configure(
+                    node,
+                    "[cluster]",
+                    "[cluster]\ncaller_chain_path = \"%s.crt\"\ncaller_key_path = \"%1$s.key\""
+                            .formatted(cluster.tls().folder().resolve("caller" + node)));
+        }
+        putFirstDocuments();
+        cluster.startAll();
+        revoked.put(2, "before");
+    }
+
+    private void configure(int node, String text, String replacement) throws IOException {
+        Path config = cluster.node(node).config();
+        Files.writeString(config, Files.readString(config).replace(text, replacement));
+    }
+
+    private void putFirstDocuments() {
+        manifest.putGroup("g1", cluster, 0, 1, 2);
+        manifest.putTenant("acme", "g1", "kept", "revoked", "caller0", "caller1");
+        manifest.putTenant("default", "g1");
+    }
+
+    private void close() {
+        Certified stranger = Certified.issue(grown, "stranger");
+        assertThat(stranger.get(2)).isEmpty();
+
+        grown.await(
+                "the cluster is closed",
+                () -> operator.lattice("cluster close --admin=operator,client").exit() == 0);
+
+        assertThat(stranger.get(2)).isEqualTo(DENIED);
+        assertThat(operator.lattice("tenant set acme --identity=caller2").err())
+                .contains("which a node's certificate has");
+    }
+
+    private void aMemberThatMissesARevocationIsFencedOff() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            cluster.kill(2);
+            configure(2, manifest.etcd().clientUrl(0), "http://127.0.0.1:" + silent.getLocalPort());
+            cluster.startNode(2);
+            grown.await("the member serves by its copy", () -> revoked.get(2).equals("before"));
+
+            operator.lattice("tenant set acme --identity=kept").orThrow();
+            kept.put(0, "after");
+
+            assertThatThrownBy(() -> revoked.put(2, "stolen")).hasMessageContaining("UNAVAILABLE");
+            assertThat(revoked.get(2)).isEqualTo("UNAVAILABLE");
+            cluster.kill(2);
+        }
+        grown.await("the others serve", () -> kept.get(1).equals("after"));
+        operator.lattice("cluster close --admin=operator,client").orThrow();
+        assertThat(operator.get(1)).isEmpty();
+    }
+
+    private void aControlPlaneThatGoesBackIsRefused() {
+        manifest.etcd().kill(0);
+        TestCluster.deleteTree(manifest.etcd().node(0).directory().resolve("data"));
+        manifest.etcd().startAll();
+        putFirstDocuments();
+
+        grown.await(
+                "the node refuses it",
+                () ->
+                        cluster.process(0)
+                                .logTail(1000)
+                                .contains(
+                                        "revoked] in a control plane that has gone back in time"));
+        assertThat(revoked.get(0)).isEqualTo(DENIED);
+    }
+}
