@@ -5,14 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
-import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
-import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import io.lattice.it.tenant.Certified;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +29,10 @@ class RestoredAccessTest {
     private static Path backup;
     private static GrownCluster grown;
     private static long beforeRevocation;
+    private static Certified operator;
+    private static Certified stolen;
+    private static Certified renewed;
+    private static Path snapshot;
 
     @BeforeAll
     static void revokeACertificate() throws IOException {
@@ -38,35 +44,26 @@ class RestoredAccessTest {
                         TestCluster.Plan.secure(
                                 LatticeKind.growing(1, section), 1, CLUSTERS.directory("node")),
                         1);
-        for (String name : List.of("operator", "stolen", "renewed")) {
-            grown.cluster().tls().issueClient(name, "DNS:%s.example.com".formatted(name));
-        }
+        operator = Certified.issue(grown, "operator");
+        stolen = Certified.issue(grown, "stolen");
+        renewed = Certified.issue(grown, "renewed");
         administer("tenant create acme --identity=stolen");
-        etcdctl("stolen", "put key secret").orThrow();
-        etcdctl("operator", "put key public").orThrow();
+        stolen.etcdctl("put key secret").orThrow();
+        operator.etcdctl("put key public").orThrow();
         administer("backup now");
         beforeRevocation = Instant.now().getEpochSecond() + 2;
         grown.await(
                 "the point has passed", () -> Instant.now().getEpochSecond() > beforeRevocation);
         administer("tenant set acme --identity=renewed");
         administer("backup now");
+        snapshot = backup.resolveSibling("saved.db");
+        operator.etcdctl("snapshot save " + snapshot).orThrow();
         Path config = grown.cluster().node(0).config();
         Files.writeString(config, Files.readString(config).replace(section, ""));
     }
 
-    private static String[] as(String certificate, String words) {
-        TestCertificates tls = grown.cluster().tls();
-        return "%s --cacert=%s --cert=%s.crt --key=%3$s.key"
-                .formatted(words, tls.ca(), tls.folder().resolve(certificate))
-                .split(" ");
-    }
-
     private static void administer(String words) {
-        grown.lattice(as("operator", words)).orThrow();
-    }
-
-    private static Command.Result etcdctl(String certificate, String words) {
-        return Etcdctl.of(grown.cluster(), 0).run(as(certificate, words));
+        operator.lattice(words).orThrow();
     }
 
     private static void restore(String option) {
@@ -81,9 +78,8 @@ class RestoredAccessTest {
 
     private static void assertOnlyTheRenewedCertificateReads() {
         grown.await(
-                "the tenant is served",
-                () -> etcdctl("renewed", "get key").out().contains("secret"));
-        assertThat(etcdctl("stolen", "get key").err()).contains("PermissionDenied");
+                "the tenant is served", () -> renewed.etcdctl("get key").out().contains("secret"));
+        assertThat(stolen.etcdctl("get key").err()).contains("PermissionDenied");
     }
 
     @Test
@@ -104,9 +100,40 @@ class RestoredAccessTest {
     void aRestoreWithoutTheCatalogKeepsCustomersOutOfTheDefaultTenant() {
         restore("--skip-tenant=_catalog");
 
-        assertThat(etcdctl("operator", "get key").out()).contains("public");
-        assertThat(etcdctl("renewed", "get key").err()).contains("PermissionDenied");
+        assertThat(operator.etcdctl("get key").out()).contains("public");
+        assertThat(renewed.etcdctl("get key").err()).contains("PermissionDenied");
         administer("tenant create acme --identity=renewed --keep-data");
+        assertOnlyTheRenewedCertificateReads();
+    }
+
+    @Test
+    void aSnapshotKeepsCustomersOutWithoutNamingThem() throws IOException {
+        Path written = backup.resolveSibling("written.db");
+        administer(
+                "backup restore --from=%s --tenant=default --output=%s".formatted(backup, written));
+        TestCluster node = grown.cluster();
+
+        for (Path file : List.of(snapshot, written)) {
+            node.kill(0);
+            node.wipe(0);
+            List<String> command = new ArrayList<>(Tools.lattice());
+            command.addAll(
+                    List.of(
+                            "snapshot",
+                            "restore",
+                            file.toString(),
+                            "--data-dir=" + node.node(0).directory().resolve("data")));
+            Command.run(GrownCluster.LIMIT, command).orThrow();
+            node.startAll();
+
+            assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .doesNotContain("stolen", "renewed", "acme");
+            assertThat(operator.etcdctl("get key").out()).contains("public");
+            assertThat(stolen.etcdctl("get key").err()).contains("is revoked");
+            assertThat(renewed.etcdctl("get key").err()).contains("is revoked");
+        }
+        administer("tenant create acme --identity=renewed");
+        renewed.etcdctl("put key secret").orThrow();
         assertOnlyTheRenewedCertificateReads();
     }
 }

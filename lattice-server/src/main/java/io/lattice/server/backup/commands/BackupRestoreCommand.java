@@ -1,5 +1,6 @@
 package io.lattice.server.backup.commands;
 
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
@@ -9,6 +10,7 @@ import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
 import io.lattice.server.backup.restore.TenantArchive;
 import io.lattice.server.backup.restore.TenantRestore;
+import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.terminal.Progress;
@@ -168,7 +170,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     "--bump-revision and --mark-compacted: found %d and %s; allowed a number above 0 with --mark-compacted, or neither"
                             .formatted(bump, markCompacted));
         }
-        if (dataDirectory == null && (singleGroup || !groups.isEmpty() || !skipped.isEmpty())) {
+        boolean withoutAccess =
+                output != null && skipped.equals(List.of(StandaloneManifest.CATALOG));
+        if (dataDirectory == null
+                && (singleGroup || !groups.isEmpty() || (!skipped.isEmpty() && !withoutAccess))) {
             throw misused("--group, --single-group and --skip-tenant go with --data-dir only");
         }
         if (allowOlder && at == null) {
@@ -236,10 +241,34 @@ final class BackupRestoreCommand implements Callable<Integer> {
             if (erasure != null) {
                 progress.warn(erasure.describe());
             }
+            Map<String, String> access = accessOf(archive, name, progress);
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
-                copy.save(file, progress);
+                copy.save(file, access, progress);
             }
             return List.of(describe(restore, bump) + " to " + file);
+        }
+    }
+
+    /// Returns what a tenant's snapshot carries of the newest catalog.
+    private Map<String, String> accessOf(Archive archive, String name, Progress progress)
+            throws IOException {
+        String catalog = StandaloneManifest.CATALOG;
+        if (!name.equals(StandaloneManifest.FIRST_TENANT)
+                || skipped.contains(catalog)
+                || !archive.tenants(null).contains(catalog)
+                || archive.tenant(catalog).isForeign()) {
+            return Map.of();
+        }
+        try {
+            Restore newest = archive.plan(catalog, null, new RestoreTarget.Latest());
+            try (ScratchCopy copy = archive.copy(newest, newest.revision(), progress)) {
+                return new RestoredCatalog(copy.view()).snapshotAccess();
+            }
+        } catch (IOException e) {
+            throw new IOException(
+                    "%s. For a snapshot whose restore admits every certificate, add --skip-tenant %s"
+                            .formatted(e.getMessage(), catalog),
+                    e);
         }
     }
 

@@ -16,6 +16,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
 
 /// A tenant's data in a temporary store, from which it can be read, exported or saved. The history
 /// that its compaction frees is gone, so two copies of one point hold the same records.
@@ -69,7 +70,9 @@ public final class ScratchCopy implements Closeable {
 
     /// Writes the data as an etcd snapshot to a file that only its owner can read. The file appears
     /// whole or not at all.
-    public void save(Path file, Progress progress) throws IOException {
+    ///
+    /// @param access the documents with which a restored cluster's catalog begins
+    public void save(Path file, Map<String, String> access, Progress progress) throws IOException {
         Path unfinished = file.resolveSibling(file.getFileName() + ".part");
         Files.deleteIfExists(unfinished);
         Files.createFile(
@@ -85,6 +88,7 @@ public final class ScratchCopy implements Closeable {
                                 keyspace,
                                 MaintenanceService.STORAGE_VERSION,
                                 () -> progress.advance(1))
+                        .carrying(access)
                         .writeFile(out);
             }
             FileTrees.sync(unfinished);
