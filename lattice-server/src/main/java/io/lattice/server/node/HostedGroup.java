@@ -445,10 +445,9 @@ final class HostedGroup {
         return methods;
     }
 
-    /// Ends the watch streams, and stops publishing member details and raising the feature level.
+    /// Ends the watch streams.
     void stopWatches() {
-        publisher.stop();
-        levels.stop();
+
         watches.stop();
     }
 
@@ -462,6 +461,9 @@ final class HostedGroup {
     /// Stops the group's background tasks. Must be called only after the calls have drained,
     /// because lease time has to keep advancing during the drain.
     void stop() {
+        // A young group needs these two until here, because its last backup needs a feature level.
+        publisher.stop();
+        levels.stop();
         readiness.close();
         moves.close();
         tasks.forEach(PeriodicTask::stop);
