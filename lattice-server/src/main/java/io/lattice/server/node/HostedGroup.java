@@ -445,6 +445,12 @@ final class HostedGroup {
         return methods;
     }
 
+    /// Stops publishing member details and raising the feature level.
+    void stopPublishing() {
+        publisher.stop();
+        levels.stop();
+    }
+
     /// Ends the watch streams.
     void stopWatches() {
 
@@ -461,9 +467,8 @@ final class HostedGroup {
     /// Stops the group's background tasks. Must be called only after the calls have drained,
     /// because lease time has to keep advancing during the drain.
     void stop() {
-        // A young group needs these two until here, because its last backup needs a feature level.
-        publisher.stop();
-        levels.stop();
+        // A young group publishes until here, because its last backup needs a feature level.
+        stopPublishing();
         readiness.close();
         moves.close();
         tasks.forEach(PeriodicTask::stop);

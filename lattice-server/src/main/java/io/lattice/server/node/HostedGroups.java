@@ -445,6 +445,7 @@ final class HostedGroups {
     private void beginLeaving(HostedGroup group, String reason) {
         if (leaving.add(group.name())) {
             LOG.info("leaving group {}: {}", group.name(), reason);
+            group.stopPublishing();
             group.stopWatches();
             group.stopWaiting();
         }
