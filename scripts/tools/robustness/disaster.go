@@ -208,7 +208,14 @@ func (d *disaster) restoreNodes(ctx context.Context) (err error) {
 	if err := d.cluster.Recover(ctx, served); err != nil {
 		return err
 	}
-	return d.cluster.Divide(ctx)
+	if err := d.cluster.Divide(ctx); err != nil || !d.cluster.Relays {
+		return err
+	}
+	// A cluster that was restored with --single-group counts as a copy.
+	ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
+	defer cancel()
+	admin := d.cluster.Tenants[0]
+	return backup.TakeOver(ctx, admin.Probe(d.cluster.Nodes[0]), admin.Name)
 }
 
 // examineRestored compares what the restored nodes serve with the logs, and takes the lost revisions out of the ledgers.

@@ -40,6 +40,12 @@ func Now(ctx context.Context, client *clientv3.Client, base bool, tenants ...str
 	return nil
 }
 
+// TakeOver asks for what `lattice backup now --take-over` does for one tenant, and does not wait for it.
+func TakeOver(ctx context.Context, client *clientv3.Client, tenant string) error {
+	_, err := message.CallAdmin(ctx, client, "RequestBackup", message.Texts(requestTenant, tenant), message.Flag(requestTakeOver, true))
+	return err
+}
+
 func dropServed(waiting map[string]int64, status message.Message) error {
 	for _, encoded := range status.Repeated(statusTenants) {
 		tenant, mark, err := decodeTenant(encoded)

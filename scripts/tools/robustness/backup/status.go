@@ -14,8 +14,9 @@ import (
 
 // The numbers of the fields in admin.proto and store.proto.
 const (
-	requestTenant = 1
-	requestBase   = 2
+	requestTenant   = 1
+	requestBase     = 2
+	requestTakeOver = 4
 
 	statusTenants = 2
 	statusLife    = 5

@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"errors"
+	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -22,7 +23,13 @@ func (o *Operator) requestBackup(base bool) error {
 		names = append(names, t.name)
 	}
 	return breaking(living, o.anyNode().AwaitGRPC(func(ctx context.Context, client *clientv3.Client) error {
-		return backup.Now(ctx, client, base, names...)
+		err := backup.Now(ctx, client, base, names...)
+		// A group may have been forced from a disk that is older than a tenant's first timeline.
+		var failed *backup.FailedError
+		if errors.As(err, &failed) && strings.Contains(failed.Failure, "does not descend") {
+			return errors.Join(err, backup.TakeOver(ctx, client, failed.Tenant))
+		}
+		return err
 	}))
 }
 

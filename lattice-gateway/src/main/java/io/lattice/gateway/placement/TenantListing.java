@@ -68,12 +68,15 @@ public final class TenantListing {
                             Route.of(tenant),
                             NameSurvey.of(names.get(i), groups, i));
             TenantProblem problem = where.problem();
-            // A suspended tenant without data may be in the middle of its erasure.
-            if (problem != null
-                    && tenant.stay().moveTo().isEmpty()
-                    && (tenant.service().active() || !where.copies().isEmpty())) {
-                problems.add(problem);
+            if (problem == null || !tenant.stay().moveTo().isEmpty()) {
+                continue;
             }
+            String erasure =
+                    tenant.service().active() || !where.copies().isEmpty()
+                            ? ""
+                            : " If it is to be erased, `lattice tenant erase %s` completes that."
+                                    .formatted(names.get(i));
+            problems.add(problem.toBuilder().setAdvice(problem.getAdvice() + erasure).build());
         }
         return problems;
     }

@@ -77,7 +77,8 @@ class OwnershipTest {
         assertThat(empty.run("backup", "now").err()).contains("was not restored from it");
         assertThat(tenantFiles(folder)).isEqualTo(before);
 
-        empty.run("backup", "now", "--take-over").orThrow();
+        assertThat(empty.run("backup", "now", "--take-over").orThrow().err())
+                .contains("another cluster (life ", "stops the backup");
         empty.cluster().killAll();
         original.cluster().startAll();
         assertThat(original.run("backup", "now").err()).contains("an administrator has given it");
@@ -102,6 +103,10 @@ class OwnershipTest {
                 "the idle owner fails",
                 found -> found.getMark().getSegmentFailure().contains("--take-over"));
         assertThat(newest(folder).err()).contains("--life");
+        drill.await(
+                "default",
+                "the successor reports the contender",
+                found -> found.getMark().getConflict().contains("has come back"));
 
         drill.cluster().killAll();
         original.put("default", "k", "later");
@@ -226,5 +231,15 @@ class OwnershipTest {
         successor.cluster().process(0).awaitExit(LIMIT);
 
         assertThat(newest(folder).orThrow().out()).contains("default at revision 3");
+
+        original.cluster().startAll();
+        original.await(
+                "default",
+                "the returned owner reports the successor's write",
+                found -> found.getMark().getConflict().contains("--take-over"));
+        assertThat(newest(folder).err()).contains("side by side");
+        original.run("backup", "now", "--take-over").orThrow();
+        original.run("backup", "status").orThrow();
+        assertThat(newest(folder).orThrow().out()).contains("default at revision 2");
     }
 }

@@ -58,7 +58,8 @@ class ClosedClusterTest {
         assertThat(operator.lattice("cluster close --admin=client").err())
                 .contains("the caller's own certificate");
         assertThat(stranger.get(1)).isEmpty();
-        operator.lattice("cluster close --admin=operator,client").orThrow();
+        assertThat(operator.lattice("cluster close --admin=operator,client").orThrow().err())
+                .contains("locked out");
     }
 
     private static Certified customer(String name) {
@@ -90,7 +91,8 @@ class ClosedClusterTest {
         operator.lattice("cluster close --admin=operator,client,deputy").orThrow();
         assertThat(deputy.get(1)).isEmpty();
 
-        operator.lattice("cluster close --admin=operator,client").orThrow();
+        assertThat(operator.lattice("cluster close --admin=operator,client").orThrow().err())
+                .contains("deputy is revoked");
 
         assertThat(deputy.get(1)).isEqualTo(DENIED);
         assertThat(operator.lattice("cluster access").orThrow().out())

@@ -225,6 +225,7 @@ class GroupRecoveryTest {
         assertThat(lattice("group remove g2").err()).contains("acme", "--lost");
         assertThat(lattice("group remove g2 --lost --yes").orThrow().out())
                 .contains("tenant acme has lost its data");
+        awaitStatus("It is in no group");
 
         assertUnserved(0, "acme");
         lattice(advised("acme", 1) + " --from=" + backup).orThrow();
@@ -253,10 +254,55 @@ class GroupRecoveryTest {
         assertThat(lattice("tenant erase acme --data-in g2 --yes").err()).contains("in use");
         lattice("backup now").orThrow();
         suspend("acme");
+        assertThat(lattice("tenant erase acme --data-in g2").out())
+                .contains("The backup has saved revision 3.");
         lattice("tenant erase acme --data-in g2 --yes").orThrow();
+        awaitStatus("Tenant acme is not in its group");
+        Command.Result partial = lattice("backup now");
+        assertThat(partial.out()).contains("_catalog is backed up");
+        assertThat(partial.err()).contains("acme are not backed up", "lattice status");
         lattice(advised("acme", 1) + " --from=" + backup).orThrow();
         lattice("tenant resume acme").orThrow();
         awaitValue(0, "acme", "later");
+    }
+
+    @Test
+    void anEmptiedDefaultTenantDoesNotHideItsBackup() {
+        start("emptied", 2);
+        create("acme", "g2", "saved");
+        grown.put(0, "default", "k", "saved");
+        lattice("backup now").orThrow();
+
+        emptyFirstGroup();
+        String advice =
+                ADVISED.matcher(lattice("backup now --tenant default").err())
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group(1);
+        lattice(advice + " --from=" + backup).orThrow();
+        awaitValue(0, "default", "saved");
+        lattice("backup now").orThrow();
+
+        emptyFirstGroup();
+        grown.put(0, "default", "k", "fresh");
+        lattice("backup now --tenant _catalog").orThrow();
+        assertThat(lattice("backup now --tenant default").err()).contains("restore group g1");
+        cluster.kill(0);
+        cluster.wipe(0);
+        restoreFirstGroup(cluster.node(0).directory());
+        restart(0);
+        awaitValue(0, "default", "saved");
+    }
+
+    private void emptyFirstGroup() {
+        cluster.kill(0);
+        cluster.wipe(0);
+        cluster.startNode(0);
+        cluster.awaitReady(0);
+        awaitStatus("--from-node n2");
+        lattice("catalog rebuild --from-node n2 --yes").orThrow();
+        awaitStatus("does not descend");
     }
 
     private void restoreFirstGroup(Path directory) {

@@ -243,7 +243,10 @@ final class Findings {
                                     atRisk.isEmpty()
                                             ? ""
                                             : " One more failure stops group " + atRisk + "."),
-                    "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
+                    node.getRolesCount() == 0
+                            ? "Start it again. It is in no group, so run `lattice node remove %s` if it is gone for good."
+                                    .formatted(name)
+                            : "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
         } else if (node.getState() == NodeView.State.HEARD) {
             warning(
                     "Node %s runs, but has sent no report. Tenants that no other node reports are not checked."
@@ -374,7 +377,11 @@ final class Findings {
         BackupReport backup = tenant.getBackup();
         String advice = "`lattice backup status` shows the details.";
         if (backup.getState() == TenantBackup.State.FAILING) {
-            problem("The backup of tenant %s fails.".formatted(tenant.getName()), advice);
+            problem(
+                    "The backup of tenant %s fails.".formatted(tenant.getName()),
+                    backup.getDecision().isEmpty()
+                            ? advice
+                            : "The cause is that %s.".formatted(backup.getDecision()));
         } else if (backup.getLagSeconds()
                 > Math.max(
                         BACKUP_LAG_SECONDS_MIN,

@@ -355,6 +355,10 @@ final class NodeReports implements NodeViews.Source {
                                     on.backup().getRestorable()
                                             ? on.backup().getMark().getRevision()
                                             : 0)
+                            .setDecision(
+                                    on.backup().getMark().getUnrelated()
+                                            ? on.backup().getMark().getSegmentFailure()
+                                            : on.backup().getMark().getConflict())
                             .setLagSeconds(on.lagSeconds())
                             .setIntervalSeconds(on.interval().toSeconds());
             case BackupState.Arriving arriving ->

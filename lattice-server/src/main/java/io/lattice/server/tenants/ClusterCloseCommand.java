@@ -2,6 +2,7 @@ package io.lattice.server.tenants;
 
 import io.lattice.proto.admin.AccessStatus;
 import io.lattice.proto.admin.CloseClusterRequest;
+import io.lattice.proto.admin.DescribeAccessRequest;
 import io.lattice.server.client.EtcdClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,7 +38,26 @@ final class ClusterCloseCommand extends AdminCommand {
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         CloseClusterRequest request =
                 CloseClusterRequest.newBuilder().addAllAdministrators(administrators).build();
+        AccessStatus before =
+                cluster.admin(
+                        admin -> admin.describeAccess(DescribeAccessRequest.getDefaultInstance()));
         AccessStatus access = cluster.admin(admin -> admin.closeCluster(request));
+        if (before.getState() == AccessStatus.State.OPEN) {
+            err().println(
+                            "lattice: warning: the default tenant's clients are locked out unless it lists them, which `lattice tenant set default --identity` does");
+        }
+        for (String former : before.getAdministratorsList()) {
+            if (!access.getAdministratorsList().contains(former)) {
+                err().printf(
+                                "lattice: warning: the former administrator %s %s%n",
+                                former,
+                                access.getConfiguredAdministratorsList().contains(former)
+                                        ? "is still in admin.identities"
+                                        : access.getRevokedList().contains(former)
+                                                ? "is revoked"
+                                                : "remains a tenant's client");
+            }
+        }
         AccessWarnings.ofUnconfirmed(access, err());
         say(
                 access,

@@ -1,7 +1,10 @@
 package io.lattice.server.tenants;
 
+import io.lattice.proto.admin.BackupStatusRequest;
+import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
+import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.admin.TenantCopies;
 import io.lattice.proto.admin.TenantCopy;
 import io.lattice.proto.admin.TenantStatus;
@@ -10,6 +13,7 @@ import io.lattice.server.client.EtcdClient;
 import io.lattice.server.terminal.Confirmation;
 import io.lattice.server.terminal.Table;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -92,10 +96,47 @@ final class TenantEraseCommand extends AdminCommand {
         }
         String what = describe(found, copy);
         confirmation.requireName(
-                "This erases %s. Type the name %s to go on:".formatted(what, tenant), tenant);
+                "This erases %s. %s Type the name %s to go on:"
+                        .formatted(what, describeBackup(cluster, found, List.of(copy)), tenant),
+                tenant);
         EraseCopyRequest request =
                 EraseCopyRequest.newBuilder().setName(tenant).setCopy(copy).build();
         say(warnOfBackup(cluster.admin(admin -> admin.eraseCopy(request))), "erased " + what);
+    }
+
+    /// Says what the backup lacks of the copies that are to be erased.
+    private String describeBackup(EtcdClient cluster, TenantCopies found, List<TenantCopy> erased)
+            throws IOException, InterruptedException {
+        BackupStatusResponse status =
+                cluster.admin(
+                        admin -> admin.backupStatus(BackupStatusRequest.getDefaultInstance()));
+        TenantBackup backup =
+                status.getTenantsList().stream()
+                        .filter(it -> it.getTenant().equals(tenant))
+                        .findAny()
+                        .orElse(null);
+        if (status.getTarget().isEmpty()) {
+            return "Continuous backup is off.";
+        }
+        if (backup == null
+                || (!erased.isEmpty()
+                        && erased.stream()
+                                .noneMatch(copy ->
+                                        copy.getGroup().equals(found.getDocument().getGroup())))) {
+            return "This data is not being backed up.";
+        }
+        if (!backup.getRestorable()) {
+            return "The backup cannot restore its present data.";
+        }
+        long saved = backup.getMark().getRevision();
+        String subject =
+                backup.getState() == TenantBackup.State.FAILING
+                        ? "The backup fails, and"
+                        : "The backup";
+        return saved < backup.getRevision()
+                ? "%s lacks all writes after revision %d of %d."
+                        .formatted(subject, saved, backup.getRevision())
+                : "%s has saved revision %d.".formatted(subject, saved);
     }
 
     private static String describe(TenantCopies found, TenantCopy copy) {
@@ -124,8 +165,11 @@ final class TenantEraseCommand extends AdminCommand {
                             .map(copy -> describe(found, copy))
                             .collect(Collectors.joining(" and "));
             confirmation.requireName(
-                    "This erases tenant %s with %s. Type its name to go on:"
-                            .formatted(tenant, data.isEmpty() ? "any data that it has" : data),
+                    "This erases tenant %s with %s. %s Type its name to go on:"
+                            .formatted(
+                                    tenant,
+                                    data.isEmpty() ? "any data that it has" : data,
+                                    describeBackup(cluster, found, found.getCopiesList())),
                     tenant);
         }
         EraseTenantResponse response = erase(cluster);

@@ -1,12 +1,16 @@
 package io.lattice.server.backup.commands;
 
+import com.google.common.base.Splitter;
+import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.terminal.ClusterConnection;
+import io.lattice.server.terminal.Confirmation;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +65,8 @@ final class BackupNowCommand implements Callable<Integer> {
 
     @Mixin private ClusterConnection connection = new ClusterConnection();
 
+    @Mixin private Confirmation confirmation = new Confirmation();
+
     BackupNowCommand(Map<String, String> environment) {
         this.environment = environment;
     }
@@ -69,7 +75,12 @@ final class BackupNowCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         try (ClusterBackups cluster = new ClusterBackups(connection.address(environment, null))) {
             Map<String, BackupMark> waiting = new TreeMap<>();
-            for (String name : tenants(cluster.status())) {
+            BackupStatusResponse status = cluster.status();
+            List<String> names = tenants(status);
+            if (takeOver) {
+                confirmTakeOver(status, names);
+            }
+            for (String name : names) {
                 RequestBackupRequest.Builder request =
                         RequestBackupRequest.newBuilder()
                                 .setTenant(name)
@@ -95,8 +106,43 @@ final class BackupNowCommand implements Callable<Integer> {
                     }
                 }
             }
+            if (tenant == null && status.getElsewhereCount() > 0) {
+                throw new IOException(
+                        "the tenants %s are not backed up, because their data is missing or their groups do not respond. `lattice status` says what to do"
+                                .formatted(String.join(", ", status.getElsewhereList())));
+            }
         }
         return ExitCode.OK;
+    }
+
+    /// Says whom a take-over displaces, which the leaders have recorded as the first sentence of their
+    /// failures. It asks only at a terminal.
+    private void confirmTakeOver(BackupStatusResponse status, List<String> names)
+            throws IOException {
+        Map<String, List<String>> obstacles = new TreeMap<>();
+        for (TenantBackup found : status.getTenantsList()) {
+            String problem =
+                    found.getState() == TenantBackup.State.EMPTY
+                            ? "it is empty here, whatever its backup holds"
+                            : HostedTenant.problem(found.getMark());
+            if (!problem.isEmpty() && names.contains(found.getTenant())) {
+                obstacles
+                        .computeIfAbsent(
+                                Splitter.on(". ").splitToList(problem).getFirst(),
+                                _ -> new ArrayList<>())
+                        .add(found.getTenant());
+            }
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        obstacles.forEach((text, tenants) ->
+                err.printf("lattice: warning: tenant %s: %s%n", String.join(", ", tenants), text));
+        err.printf(
+                "lattice: a take-over stops the backup of any other cluster to %s, and restores then take this cluster's data%n",
+                status.getTarget());
+        err.flush();
+        if (Confirmation.isAtTerminal()) {
+            confirmation.require("Take the location over?");
+        }
     }
 
     private List<String> tenants(BackupStatusResponse status) throws IOException {
@@ -105,11 +151,6 @@ final class BackupNowCommand implements Callable<Integer> {
         }
         if (status.getTarget().isEmpty()) {
             throw new IOException("continuous backup is off: the node has no backup.to");
-        }
-        if (status.getElsewhereCount() > 0) {
-            throw new IOException(
-                    "none of the endpoints hosts the tenants "
-                            + String.join(", ", status.getElsewhereList()));
         }
         List<String> names = new ArrayList<>();
         for (TenantBackup found : status.getTenantsList()) {

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.format;
 
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -92,6 +93,26 @@ public final class TenantFolder {
                 || (end.isPresent()
                         ? last.sequence() > end.getAsLong()
                         : last.second() > later.objects().first().second());
+    }
+
+    /// Returns whether a timeline has changes that a line of others lacks. What a successor writes while
+    /// it waits for the location is in its first base, and in no segment.
+    public boolean hasOwnChanges(Timeline timeline, List<Timeline> line) {
+        long revision = timeline.objects().first().revision();
+        return timeline.segments().stream().anyMatch(ObjectName.Segment::hasChanges)
+                || (revision > Revision.EMPTY
+                        && line.stream()
+                                .allMatch(earlier -> endedBefore(earlier, timeline, revision)));
+    }
+
+    /// Returns false if a timeline may have had a revision when a later one began. That point may be pruned.
+    private boolean endedBefore(Timeline earlier, Timeline later, long revision) {
+        OptionalLong end = end(earlier.id(), later.id());
+        return end.isEmpty()
+                || earlier.objects().stream()
+                        .filter(name -> name.sequence() >= end.getAsLong())
+                        .limit(1)
+                        .allMatch(name -> name.revision() < revision);
     }
 
     /// Returns whether an erasure has ended a timeline.  A copy that writes no notes cannot end

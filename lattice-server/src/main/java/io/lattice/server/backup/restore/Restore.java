@@ -93,6 +93,13 @@ public final class Restore {
         recipientId = id;
     }
 
+    /// Keeps the restored cluster from succeeding the backup's owner by itself.
+    public void markAsCopy() throws IOException {
+        BackupMark.Builder copy = mark().toBuilder();
+        copy.getSourceBuilder().setCopy(true);
+        mark = copy.build();
+    }
+
     private Provenance provenance() throws IOException {
         if (provenance != null) {
             return provenance;

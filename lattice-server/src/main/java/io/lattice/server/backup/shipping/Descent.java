@@ -3,13 +3,17 @@ package io.lattice.server.backup.shipping;
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.format.Catalog;
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Provenance;
+import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.keyring.MissingKeyException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -17,6 +21,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +41,49 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
     /// Returns whether a tenant was restored, forced or promoted from a timeline in the location.
     boolean isRestored() throws IOException {
         return !stored(Descent::source).isEmpty();
+    }
+
+    /// Returns whether the restore has left tenants out or merged the groups.
+    boolean isCopy() {
+        return tenants.stream().anyMatch(tenant -> tenant.state().backup().getSource().getCopy());
+    }
+
+    /// Returns the timeline with a tenant's data that its first own timeline would hide, or null. There is
+    /// none if the tenant was restored or imported, or if that data was erased or has another owner.
+    ///
+    /// @param displaced the lives whose timelines a restore disregards
+    static @Nullable TimelineId hiddenBy(
+            HostedTenant tenant, ObjectStore store, Set<String> displaced) throws IOException {
+        Keyspace state = tenant.state();
+        if (!state.backup().getTimeline().isEmpty()
+                || state.backup().hasSource()
+                || !state.residence().getSource().isEmpty()) {
+            return null;
+        }
+        TenantFolder folder = TenantFolder.list(store, tenant.tenant().name());
+        int erased =
+                folder.erasures().stream()
+                        .map(ErasureMark::timeline)
+                        .filter(id -> !folder.isOnlyOf(displaced, id))
+                        .mapToInt(TimelineId::ordinal)
+                        .max()
+                        .orElse(0);
+        String tenantId = state.residence().getTenantId();
+        for (TimelineId id : folder.timelines().reversed()) {
+            ObjectName last =
+                    id.ordinal() <= erased || folder.isOnlyOf(displaced, id)
+                            ? null
+                            : Timeline.last(store, id, OptionalLong.empty());
+            if (last != null) {
+                boolean hidden =
+                        last.revision() > Revision.EMPTY
+                                && (tenantId.isEmpty()
+                                        || tenantId.equals(
+                                                Provenance.of(store, id, last).tenantId()));
+                return hidden ? id : null;
+            }
+        }
+        return null;
     }
 
     /// Returns whether the backup has grown since the restore. This also reveals an original that is

@@ -4,11 +4,17 @@ import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.Owners;
+import io.lattice.server.backup.format.TenantFolder;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -43,6 +49,9 @@ final class Ownership {
     private final Schedule schedule;
     private final ObjectStore store;
     private volatile long claimNanosMax = Long.MAX_VALUE;
+
+    /// Whether each timeline of a life from which the owner has got the location back has changes.
+    private final Map<TimelineId, Boolean> changed = new ConcurrentHashMap<>();
 
     /// Guards all following fields.
     private final ReentrantLock lock = new ReentrantLock(true);
@@ -93,6 +102,28 @@ final class Ownership {
     /// Returns whether the last listing does not name this life as the owner.
     boolean isInDoubt() {
         return !life().isEmpty() && !owners.owner().equals(life());
+    }
+
+    /// Returns whether a timeline has changes from while this life was away, so that a restore refuses
+    /// to choose. Nobody writes to such a timeline any more, so it is listed only once.
+    boolean isDisputed(TenantFolder folder, TimelineId id) throws IOException {
+        Owners now = owners;
+        Set<String> displaced = now.besides(life());
+        if (!now.cameBy(Owners.Way.RETURNED) || !folder.isOnlyOf(displaced, id)) {
+            return false;
+        }
+        Boolean known = changed.get(id);
+        if (known == null) {
+            List<Timeline> all = Catalog.timelines(store, folder.timelines());
+            List<Timeline> line =
+                    all.stream().filter(other -> !folder.isOnlyOf(displaced, other.id())).toList();
+            known =
+                    all.stream()
+                            .anyMatch(other ->
+                                    other.id().equals(id) && folder.hasOwnChanges(other, line));
+            changed.put(id, known);
+        }
+        return known;
     }
 
     /// Looks for claims, and denies them if this life is the owner.
@@ -194,6 +225,9 @@ final class Ownership {
         long began = System.nanoTime();
         owners = Owners.list(store);
         listedNanos = began;
+        if (!owners.cameBy(Owners.Way.RETURNED)) {
+            changed.clear();
+        }
         obstacle = null;
         life = life();
         if (claim != null && !(claim.life().equals(life) && owners.isCurrent(claim))) {
@@ -256,6 +290,11 @@ final class Ownership {
             var _ = requireKey(mark);
             throw NotOwnerException.refused(
                     "", "whose version cannot say whether it is still running");
+        }
+        if (descent().isCopy()) {
+            throw NotOwnerException.refused(
+                    owners.owner(),
+                    "and this cluster was restored as a copy, with --single-group or only some tenants");
         }
         if (owners.claimsOf(life).stream().noneMatch(owners::isDenied)) {
             Owners.Claim unanswered = awaitClaim(mark, false);

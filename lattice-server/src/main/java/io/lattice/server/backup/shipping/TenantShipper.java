@@ -5,6 +5,7 @@ import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.TimelineId;
@@ -15,6 +16,7 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +59,23 @@ final class TenantShipper {
     /// resets it from its own thread, so that the next poll reports the cause.
     private volatile boolean checked;
 
+    /// What the owners' notes said when this shipper last looked for other writers.
+    private Rivalry watched = new Rivalry(false, List.of());
+
+    private record Rivalry(boolean returned, List<String> contenders) {}
+
+    /// Thrown when a tenant's first timeline would hide a backup from which its data does not descend.
+    private static final class UnrelatedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        UnrelatedException(HostedTenant tenant, TimelineId hidden) {
+            super(
+                    "its data does not descend from its backup in timeline %3$s. While the tenant is empty, `lattice backup restore --tenant %1$s --into %1$s` with --from gets that back. After a write, restore group %2$s as in docs/backup.md. To keep the present data, run `lattice backup now --tenant %1$s --take-over`"
+                            .formatted(
+                                    tenant.tenant().name(), tenant.tenant().group(), hidden.id()));
+        }
+    }
+
     TenantShipper(long term, Shipping shipping) {
         this.term = term;
         this.life = shipping.ownership().life();
@@ -82,15 +101,24 @@ final class TenantShipper {
         if (isNewlyRequested(mark)) {
             return true;
         }
-        if ((isBlank(state) && !isRequested(mark)) || System.nanoTime() - retryNanos < 0) {
+        if (System.nanoTime() - retryNanos < 0) {
             return false;
+        }
+        if (isBlank(state) && !isRequested(mark)) {
+            return !checked && !life.isEmpty() && !shipping.ownership().isInDoubt();
         }
         return !checked
                 || watchDue
+                || !watched.equals(rivalry())
                 || !mark.getHeld()
                 || shipping.ownership().isInDoubt()
                 || isSegmentDue(tenant)
                 || (isBaseDue(state) && bases.isFreeFor(tenant));
+    }
+
+    private Rivalry rivalry() {
+        Owners owners = shipping.ownership().owners();
+        return new Rivalry(owners.cameBy(Owners.Way.RETURNED), owners.contenders());
     }
 
     private static boolean isRequested(BackupMark mark) {
@@ -137,6 +165,14 @@ final class TenantShipper {
 
     private void work(HostedTenant tenant, BackupMark mark)
             throws IOException, InterruptedException {
+        if (isBlank(tenant.state()) && !isRequested(mark)) {
+            var _ = requireDescent(tenant, mark);
+            if (!mark.getSegmentFailure().isEmpty()) {
+                var _ = Marks.change(tenant, next -> next.clearSegmentFailure().clearUnrelated());
+            }
+            checked = true;
+            return;
+        }
         Upkeep upkeep = new Upkeep(shipping.store(), tenant);
         shipping.continuity().require(shipping.store(), tenant);
         if (isBlank(tenant.state()) && !mayBeginBlank(tenant, mark)) {
@@ -146,10 +182,13 @@ final class TenantShipper {
                             next ->
                                     next.setServedRequests(mark.getRequests())
                                             .clearAcceptedBase()
+                                            .clearUnrelated()
                                             .clearSegmentFailure());
             return;
         }
         shipping.ownership().require(mark, askedNanos);
+        var _ = requireDescent(tenant, mark);
+        Rivalry rivalry = rivalry();
         if (isRequested(mark)) {
             var _ = upkeep.check(true);
             upkeep.checkOtherTimelines(shipping.ownership());
@@ -161,14 +200,17 @@ final class TenantShipper {
                     || !now.getLocation().equals(shipping.continuity().location())) {
                 upkeepNanos = System.nanoTime();
             }
-        } else if (!checked) {
-            upkeep.checkEnd();
         } else {
-            upkeep.checkWriter();
-            if (watchDue) {
+            if (checked) {
+                upkeep.checkWriter();
+            } else {
+                upkeep.checkEnd();
+            }
+            if (watchDue || !watched.equals(rivalry)) {
                 upkeep.checkOtherTimelines(shipping.ownership());
             }
         }
+        watched = rivalry;
         watchDue = false;
         checked = true;
         if (!tenant.state().backup().getHeld()) {
@@ -187,7 +229,26 @@ final class TenantShipper {
             LOG.debug("the empty tenant {} begins no backup", tenant.tenant().name(), e);
             return false;
         }
-        return Catalog.timelineIds(shipping.store(), tenant.tenant().name()).isEmpty();
+        return requireDescent(tenant, mark)
+                || Catalog.timelineIds(shipping.store(), tenant.tenant().name()).isEmpty();
+    }
+
+    /// Checks that a new timeline would hide no data of the tenant. A rebuilt catalog is exempt, because
+    /// an administrator has chosen it.
+    ///
+    /// @return true if it would, and an administrator has asked for that
+    private boolean requireDescent(HostedTenant tenant, BackupMark mark) throws IOException {
+        TimelineId hidden =
+                isCatalog(tenant)
+                        ? null
+                        : Descent.hiddenBy(
+                                tenant,
+                                shipping.store(),
+                                shipping.ownership().owners().besides(life));
+        if (hidden != null && !Marks.takesOver(mark)) {
+            throw new UnrelatedException(tenant, hidden);
+        }
+        return hidden != null;
     }
 
     /// Starts the periodic check and the pruning if they are due. They go on while segments fail,
@@ -288,7 +349,10 @@ final class TenantShipper {
                                 return null;
                             }
                             if (mark.getTimeline().isEmpty()) {
-                                mark.setTimeline(timeline).setLife(life).clearSource();
+                                mark.setTimeline(timeline)
+                                        .setLife(life)
+                                        .clearSource()
+                                        .clearUnrelated();
                             } else {
                                 // A segment with the next sequence may be stored but not marked.
                                 mark.setSequence(mark.getSequence() + 2);
@@ -372,6 +436,10 @@ final class TenantShipper {
         LOG.debug("a segment of tenant {} was not written", tenant.tenant().name(), failure);
         var _ =
                 Marks.change(
-                        tenant, mark -> mark.setSegmentFailure(text).setFailedRequests(requests));
+                        tenant,
+                        mark ->
+                                mark.setSegmentFailure(text)
+                                        .setUnrelated(failure instanceof UnrelatedException)
+                                        .setFailedRequests(requests));
     }
 }

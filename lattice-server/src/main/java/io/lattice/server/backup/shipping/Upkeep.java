@@ -213,7 +213,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
         if (!life.equals(before.getLife())) {
             ownership.withdraw(before.getLife());
         }
-        String conflict = conflict(folder, own, ownership.owners().besides(life));
+        String conflict = conflict(folder, own, ownership);
         if (life.equals(before.getLife()) && conflict.equals(before.getConflict())) {
             return;
         }
@@ -238,9 +238,18 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
                 .formatted(timeline);
     }
 
-    private String conflict(TenantFolder folder, TimelineId own, Set<String> displaced)
+    private String conflict(TenantFolder folder, TimelineId own, Ownership ownership)
             throws IOException {
+        List<String> contenders = ownership.owners().contenders();
+        if (!contenders.isEmpty()) {
+            return "the cluster that this one has succeeded (life %s) has come back, so a restore cannot choose. Run `lattice backup now --take-over` on the one to keep"
+                    .formatted(contenders.getLast());
+        }
+        Set<String> displaced = ownership.owners().besides(ownership.life());
         for (TimelineId other : folder.timelines()) {
+            if (ownership.isDisputed(folder, other)) {
+                return conflictWith(other.id());
+            }
             boolean later = other.ordinal() >= own.ordinal();
             OptionalLong end = later ? OptionalLong.empty() : folder.end(other, own);
             if (!other.equals(own)
