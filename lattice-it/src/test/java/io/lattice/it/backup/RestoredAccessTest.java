@@ -60,6 +60,9 @@ class RestoredAccessTest {
         operator.etcdctl("snapshot save " + snapshot).orThrow();
         Path config = grown.cluster().node(0).config();
         Files.writeString(config, Files.readString(config).replace(section, ""));
+        // The tests must find a backup that nothing writes.
+        grown.cluster().kill(0);
+        grown.cluster().startAll();
     }
 
     private static void administer(String words) {
@@ -86,6 +89,47 @@ class RestoredAccessTest {
     void aRestoreToBeforeARevocationKeepsIt() {
         restore("--at=@" + beforeRevocation);
 
+        assertOnlyTheRenewedCertificateReads();
+    }
+
+    @Test
+    void aLostFolderIsLoud() throws IOException {
+        for (String name : List.of("_catalog", "acme")) {
+            Path aside = Files.move(backup.resolve(name), backup.resolveSibling("aside"));
+            try {
+                String restore =
+                        "backup restore --from=%s --data-dir=%s"
+                                .formatted(backup, backup.resolveSibling("without" + name));
+                assertThat(BackedUpNode.lattice("backup", "verify", "--from", backup).err())
+                        .contains("lost the whole folder of " + name);
+                assertThat(operator.lattice(restore).err()).contains("add --skip-tenant " + name);
+                administer(restore + " --skip-tenant=" + name);
+            } finally {
+                Files.move(aside, backup.resolve(name));
+            }
+        }
+    }
+
+    /// The restored cluster has another life and writes no backup, so the backup never sees the erasure.
+    @Test
+    void aReusedNameGetsNoDataFromAnotherSite() {
+        restore("--single-group");
+        Path file = backup.resolveSibling("former.db");
+        String from = "--tenant=acme --from=" + backup;
+        administer("backup restore %s --output=%s".formatted(from, file));
+        administer("tenant suspend acme");
+        administer("tenant erase acme --yes");
+        administer("tenant create acme --identity=newcomer");
+
+        for (String command :
+                List.of(
+                        "backup restore --into=acme " + from,
+                        "backup restore --into=acme --from=" + file)) {
+            assertThat(operator.lattice(command).err()).contains("--former-owner");
+        }
+
+        administer("tenant set acme --identity=renewed");
+        administer("backup restore --into=acme --from=" + file);
         assertOnlyTheRenewedCertificateReads();
     }
 

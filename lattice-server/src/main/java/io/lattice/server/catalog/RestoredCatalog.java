@@ -72,7 +72,14 @@ public final class RestoredCatalog {
                 .tenants()
                 .forEach((name, before) -> {
                     TenantDocument now = Objects.requireNonNull(tenant(name));
-                    if (!now.getIdentities().equals(before.getIdentities())) {
+                    TenantDocument later = newest.tenant(name);
+                    if (later != null && !later.getId().equals(now.getId())) {
+                        report.add(
+                                "the name %1$s was given to a new tenant after the restored point. The restored tenant %1$s holds the data of its former owner, whose certificates were %2$s, and now lists none. Do not list another owner's certificates for it"
+                                        .formatted(
+                                                name,
+                                                before.getIdentities().getCertificatesList()));
+                    } else if (!now.getIdentities().equals(before.getIdentities())) {
                         report.add(
                                 "the identities of tenant %1$s have changed since the restored point, so it lists the certificates %2$s and the server names %3$s. `lattice tenant set %1$s` changes them"
                                         .formatted(
@@ -80,7 +87,7 @@ public final class RestoredCatalog {
                                                 now.getIdentities().getCertificatesList(),
                                                 now.getIdentities().getServerNamesList()));
                     }
-                    TenantDocument later = newest.tenant(name);
+
                     if (later != null
                             && later.getId().equals(now.getId())
                             && !LaterAccess.isActive(later)

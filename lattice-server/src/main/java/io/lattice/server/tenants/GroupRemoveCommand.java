@@ -67,7 +67,7 @@ final class GroupRemoveCommand extends AdminCommand {
                             continue;
                         }
                         out.printf(
-                                "lattice: tenant %1$s has lost its data, and waits in group %2$s for `lattice backup restore --tenant %1$s --into %1$s` with --from and the backup's location%n",
+                                "lattice: tenant %1$s has lost its data, and waits in group %2$s for `lattice backup restore --tenant %1$s --into %1$s --bump-revision 1000000000 --mark-compacted` with --from and the backup's location%n",
                                 tenant, result.getTo());
                     }
                 });

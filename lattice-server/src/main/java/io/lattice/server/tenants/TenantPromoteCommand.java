@@ -49,11 +49,12 @@ final class TenantPromoteCommand extends AdminCommand {
                                 .formatted(importer.droppedRevision());
         say(
                 importer.state(),
-                "tenant %s %s, and serves clients at revision %d%s"
+                "tenant %s %s, and is at revision %d; %s%s"
                         .formatted(
                                 tenant,
                                 arriving ? "is promoted" : "was promoted before",
                                 importer.revision(),
+                                importer.describeService(),
                                 dropped));
     }
 }

@@ -2,8 +2,10 @@ package io.lattice.server.backup.commands;
 
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
+import io.lattice.server.backup.restore.DataOrigin;
 import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.backup.restore.Restore;
 import io.lattice.server.backup.restore.RestoreTarget;
@@ -17,11 +19,13 @@ import io.lattice.server.terminal.Progress;
 import io.lattice.server.terminal.ProgressBar;
 import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.backup.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -239,11 +243,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
             Restore restore = saved.plan(timelineId, target, progress);
             ErasureMark erasure = saved.erasureOf(saved.named(restore.timeline().id()));
             if (erasure != null) {
-                progress.warn(erasure.describe());
+                progress.warn(
+                        erasure.describe()
+                                + ", so the file holds the data of a former owner of that name");
             }
-            Map<String, String> access = accessOf(archive, name, progress);
+            requireBump(bump, name, restore.revision(), saved.highestRevision(), "");
+            Map<String, String> carried = new HashMap<>(accessOf(archive, name, progress));
+            carried.putAll(DataOrigin.of(archive, saved, restore, progress).entries());
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
-                copy.save(file, access, progress);
+                copy.save(file, carried, progress);
             }
             return List.of(describe(restore, bump) + " to " + file);
         }
@@ -255,11 +263,17 @@ final class BackupRestoreCommand implements Callable<Integer> {
         String catalog = StandaloneManifest.CATALOG;
         if (!name.equals(StandaloneManifest.FIRST_TENANT)
                 || skipped.contains(catalog)
-                || !archive.tenants(null).contains(catalog)
                 || archive.tenant(catalog).isForeign()) {
             return Map.of();
         }
+        List<String> present = archive.tenants(null);
         try {
+            if (TimelineRoster.lostTenants(archive.store(), present).contains(catalog)) {
+                throw new IOException(TimelineRoster.describe(List.of(catalog)));
+            }
+            if (!present.contains(catalog)) {
+                return Map.of();
+            }
             Restore newest = archive.plan(catalog, null, new RestoreTarget.Latest());
             try (ScratchCopy copy = archive.copy(newest, newest.revision(), progress)) {
                 return new RestoredCatalog(copy.view()).snapshotAccess();
@@ -269,6 +283,18 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     "%s. For a snapshot whose restore admits every certificate, add --skip-tenant %s"
                             .formatted(e.getMessage(), catalog),
                     e);
+        }
+    }
+
+    /// Checks that a bump leads above a tenant's highest known revision. It is not enlarged instead, because
+    /// nodes that restore at different moments would then differ.
+    static void requireBump(long bump, String tenant, long restored, long highest, String advice)
+            throws IOException {
+        long gap = highest - restored;
+        if (bump > 0 && bump <= gap) {
+            throw new IOException(
+                    "--bump-revision: found %d; allowed more than %d, because tenant %s is restored at revision %d and has reached %d before. Give --bump-revision %d to keep the same margin%s"
+                            .formatted(bump, gap, tenant, restored, highest, gap + bump, advice));
         }
     }
 
@@ -287,10 +313,18 @@ final class BackupRestoreCommand implements Callable<Integer> {
             Importer importer = new Importer(cluster, name);
             Path file = source.file();
             boolean arriving;
+            long highest;
             if (file != null) {
                 arriving =
                         TenantRestore.ofSnapshot(
-                                file, source.workDirectory(environment), importer, progress);
+                                file,
+                                source.workDirectory(environment),
+                                options.selection().formerOwner(),
+                                importer,
+                                progress);
+                try (SnapshotFile snapshot = SnapshotFile.open(file)) {
+                    highest = DataOrigin.of(snapshot).highestRevision();
+                }
             } else {
                 try (Archive archive = open()) {
                     String saved = archive.onlyTenant(tenant);
@@ -298,17 +332,30 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     arriving =
                             TenantRestore.ofBackup(
                                     archive, saved, timelineId, target, importer, progress);
+                    highest =
+                            bump == 0
+                                    ? 0
+                                    : Math.max(
+                                            archive.tenant(saved).highestRevision(),
+                                            archive.tenant(name).highestRevision());
                 }
             }
             if (!arriving) {
                 throw new IOException(
-                        "--into: the tenant %s was already restored from this source, and serves clients at revision %d; allowed a tenant that was never used"
+                        "--into: the tenant %s was already restored from this source, and is at revision %d; allowed a tenant that was never used"
                                 .formatted(name, importer.revision()));
             }
-            importer.open(bump);
+            long gap = highest - importer.revision();
+            boolean tooSmall = bump > 0 && bump <= gap;
+            if (tooSmall) {
+                progress.warn(
+                        "the tenant has reached revision %d before, so --bump-revision counts from there"
+                                .formatted(highest));
+            }
+            importer.open(tooSmall ? gap + bump : bump);
             return List.of(
-                    "restored tenant %s at revision %d; it serves clients now"
-                            .formatted(name, importer.revision()));
+                    "restored tenant %s at revision %d; %s"
+                            .formatted(name, importer.revision(), importer.describeService()));
         }
     }
 

@@ -2,6 +2,7 @@ package io.lattice.server.backup.commands;
 
 import com.google.common.collect.Lists;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Prefetch;
@@ -53,8 +54,20 @@ final class BackupVerifyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         int problems = 0;
         try (Archive archive = source.open(environment)) {
-            for (List<String> names :
-                    Lists.partition(archive.tenants(tenant), LISTED_TENANTS_MAX)) {
+            List<String> present = archive.tenants(tenant);
+            List<String> lost =
+                    tenant == null
+                            ? TimelineRoster.lostTenants(archive.store(), present)
+                            : List.of();
+            if (!lost.isEmpty()) {
+                problems++;
+                spec.commandLine()
+                        .getErr()
+                        .printf(
+                                "lattice: %s. If a folder was deleted on purpose, delete its notes there too%n",
+                                TimelineRoster.describe(lost));
+            }
+            for (List<String> names : Lists.partition(present, LISTED_TENANTS_MAX)) {
                 List<Timeline> timelines =
                         Task.map(names, name -> archive.timelines(name, null)).stream()
                                 .flatMap(List::stream)

@@ -3,6 +3,8 @@ package io.lattice.server.backup.commands;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.SavedManifest;
+import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.DataDirectory;
@@ -15,12 +17,17 @@ import io.lattice.server.terminal.Progress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Does the work of `lattice backup restore --data-dir`: it chooses the tenants and their groups, and
@@ -28,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 final class DirectoryRestore {
     private static final String CATALOG = StandaloneManifest.CATALOG;
     private static final String FIRST = StandaloneManifest.GROUP;
+    private static final String UNKNOWN_ACCESS =
+            ". The revoked certificates are unknown: start the nodes with admin.identities and tenants.default_tenant_open = false";
 
     private final Archive archive;
     private final Choice choice;
@@ -58,7 +67,9 @@ final class DirectoryRestore {
     /// Restores into a directory, and returns the lines that say what was done.
     List<String> into(Path directory, long bump) throws IOException {
         List<String> saved = archive.tenants(null);
-        SequencedMap<String, Found> restores = planAll(wanted(saved));
+        List<String> lost = TimelineRoster.lostTenants(archive.store(), saved);
+        requireSkipped(lost);
+        SequencedMap<String, Found> restores = planAll(wanted(saved, lost));
         if (restores.isEmpty()) {
             throw new IOException(
                     "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
@@ -66,6 +77,7 @@ final class DirectoryRestore {
         Found planned = restores.remove(CATALOG);
         boolean hasCatalog =
                 planned != null
+                        || lost.contains(CATALOG)
                         || (saved.contains(CATALOG) && !archive.tenant(CATALOG).isForeign());
         RestoredCatalog catalog =
                 hasCatalog ? catalog(planned == null ? null : planned.restore) : null;
@@ -83,6 +95,8 @@ final class DirectoryRestore {
             }
             byGroup.keySet().retainAll(choice.groups);
         }
+        requireBump(restores.values(), bump);
+        reportAbsent(saved, restores.values(), catalog, hasCatalog);
         DataDirectory.restore(directory, byGroup, catalog, bump, progress);
         byGroup.forEach((group, placed) ->
                 placed.forEach(restore ->
@@ -99,11 +113,76 @@ final class DirectoryRestore {
         return report;
     }
 
-    private List<String> wanted(List<String> saved) throws IOException {
+    private void requireSkipped(List<String> lost) throws IOException {
+        List<String> needed =
+                lost.stream()
+                        .filter(name -> choice.tenant == null || name.equals(CATALOG))
+                        .filter(name -> !choice.skipped.contains(name))
+                        .toList();
+        if (!needed.isEmpty()) {
+            throw new IOException(
+                    "%s. To restore the rest, add --skip-tenant %s"
+                            .formatted(TimelineRoster.describe(needed), String.join(",", needed)));
+        }
+    }
+
+    /// Reports the folders that may be lost although the roster does not name them, as in an older backup.
+    private void reportAbsent(
+            List<String> saved,
+            Collection<Found> restores,
+            @Nullable RestoredCatalog catalog,
+            boolean hasCatalog)
+            throws IOException {
+        if (catalog != null && choice.tenant == null) {
+            Set<String> absent = new TreeSet<>(catalog.savedTenants().keySet());
+            saved.forEach(absent::remove);
+            choice.skipped.forEach(absent::remove);
+            if (!absent.isEmpty()) {
+                report.add(
+                        "the backup has no data of these tenants of its catalog: "
+                                + String.join(", ", absent));
+            }
+        }
+        if (!hasCatalog && SavedManifest.list(archive.store()).isEmpty()) {
+            for (Found found : restores) {
+                if (!found.restore.tenantId().isEmpty()) {
+                    progress.warn(
+                            "the backup lacks the catalog or manifest that defined tenant "
+                                    + found.restore.timeline().tenant()
+                                    + UNKNOWN_ACCESS);
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Checks the tenant that needs the largest bump.
+    private void requireBump(Collection<Found> restores, long bump) throws IOException {
+        Set<Restore> placed = new HashSet<>();
+        byGroup.values().forEach(placed::addAll);
+        Found furthest =
+                restores.stream()
+                        .filter(found -> placed.contains(found.restore))
+                        .max(
+                                Comparator.comparingLong(found ->
+                                        found.saved.highestRevision() - found.restore.revision()))
+                        .orElse(null);
+        if (furthest != null) {
+            BackupRestoreCommand.requireBump(
+                    bump,
+                    furthest.restore.timeline().tenant(),
+                    furthest.restore.revision(),
+                    furthest.saved.highestRevision(),
+                    ", on every node. If the restored group is running already, start this node with empty directories instead");
+        }
+    }
+
+    private List<String> wanted(List<String> saved, List<String> lost) throws IOException {
         List<String> wanted =
                 new ArrayList<>(choice.tenant == null ? saved : archive.tenants(choice.tenant));
         wanted.removeAll(choice.skipped);
-        if (!saved.containsAll(choice.skipped) || wanted.isEmpty()) {
+        if (!choice.skipped.stream().allMatch(name -> saved.contains(name) || lost.contains(name))
+                || wanted.isEmpty()) {
             throw new IOException(
                     "--skip-tenant: found %s; allowed some of %s, but not all"
                             .formatted(choice.skipped, saved));
@@ -188,9 +267,7 @@ final class DirectoryRestore {
                                 .formatted(e.getMessage(), CATALOG),
                         e);
             }
-            progress.warn(
-                    e.getMessage()
-                            + ". The revoked certificates are unknown: start the nodes with admin.identities and tenants.default_tenant_open = false");
+            progress.warn(e.getMessage() + UNKNOWN_ACCESS);
             return null;
         }
         if (skipped) {

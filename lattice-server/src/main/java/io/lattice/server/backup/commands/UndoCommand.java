@@ -1,5 +1,6 @@
 package io.lattice.server.backup.commands;
 
+import io.lattice.server.backup.restore.Selection;
 import io.lattice.server.backup.undo.Deletions;
 import io.lattice.server.backup.undo.Goal;
 import io.lattice.server.backup.undo.Plan;
@@ -18,6 +19,7 @@ import java.io.PrintWriter;
 import java.time.ZonedDateTime;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +95,11 @@ final class UndoCommand implements Callable<Integer> {
             description =
                     "Also write keys that have or would get a living lease. This can break locks and elections.")
     private boolean includesLeased;
+
+    @Option(
+            names = "--former-owner",
+            description = "Allow a --timeline of an earlier tenant of this name.")
+    private boolean formerOwner;
 
     @Option(names = "--dry-run", description = "List every key of the plan, and change nothing.")
     private boolean dryRun;
@@ -172,7 +179,9 @@ final class UndoCommand implements Callable<Integer> {
     }
 
     private Undo.@Nullable Backup backup() {
-        return source.isGiven() ? () -> source.open(environment) : null;
+        return source.isGiven()
+                ? () -> source.open(environment).with(new Selection(null, Set.of(), formerOwner))
+                : null;
     }
 
     private Deletions deletions(EtcdClient cluster) throws IOException, InterruptedException {

@@ -164,11 +164,13 @@ public final class TenantFolder {
     public void addLife(ObjectStore store, TimelineId timeline, String life) throws IOException {
         if (!life.isEmpty() && !lives(timeline).contains(life)) {
             var _ = Notes.write(store, tenant, "life", timeline.id(), life);
+            TimelineRoster.add(store, timeline);
         }
     }
 
     /// Deletes the notes about a timeline whose objects are gone.
     public void forget(ObjectStore store, TimelineId timeline) throws IOException {
+        TimelineRoster.remove(store, timeline);
         for (Matcher note : Stream.concat(notes(END, timeline), notes(LIFE, timeline)).toList()) {
             store.delete(tenant + "/" + note.group());
         }

@@ -1,12 +1,17 @@
 package io.lattice.server.backup.restore;
 
+import io.grpc.Status;
+import io.lattice.proto.admin.AccessStatus;
 import io.lattice.proto.admin.BackupStatusRequest;
+import io.lattice.proto.admin.DescribeAccessRequest;
 import io.lattice.proto.admin.DescribeImportRequest;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
+import io.lattice.proto.admin.TenantName;
 import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.format.TimelineId;
@@ -24,6 +29,7 @@ import java.io.InterruptedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /// Sends a history to a tenant of a running cluster, in parts that each become one command. It
@@ -77,6 +83,51 @@ public final class Importer {
     String clusterLife() throws IOException, InterruptedException {
         return cluster.admin(admin -> admin.backupStatus(BackupStatusRequest.getDefaultInstance()))
                 .getClusterLife();
+    }
+
+    /// Returns whether an id identifies the tenant. The empty id identifies nobody.
+    boolean hasId(String tenantId) {
+        return !tenantId.isEmpty() && tenantId.equals(residence().getTenantId());
+    }
+
+    /// Returns whether the cluster has revoked one of some identities, and the tenant lists none of them.
+    boolean hasDismissed(List<String> certificates) throws IOException, InterruptedException {
+        if (certificates.isEmpty()) {
+            return false;
+        }
+        AccessStatus access;
+        try {
+            access =
+                    cluster.admin(admin ->
+                            admin.describeAccess(DescribeAccessRequest.getDefaultInstance()));
+        } catch (EtcdException e) {
+            // A version without this call revokes nothing.
+            if (e.hasCode(Status.Code.UNIMPLEMENTED)) {
+                return false;
+            }
+            throw e;
+        }
+        return !Collections.disjoint(certificates, access.getRevokedList())
+                && Collections.disjoint(
+                        certificates, document().getIdentities().getCertificatesList());
+    }
+
+    /// Says whether the opened tenant serves clients. Its imported users may deny the caller that knowledge.
+    public String describeService() throws InterruptedException {
+        try {
+            TenantDocument document = document();
+            return !document.hasActive() || document.getActive()
+                    ? "it serves clients now"
+                    : "it stays suspended until `lattice tenant resume %s`".formatted(tenant);
+        } catch (IOException e) {
+            return "it serves clients unless it is suspended, which is unknown: " + e.getMessage();
+        }
+    }
+
+    private TenantDocument document() throws IOException, InterruptedException {
+        return cluster.admin(
+                        admin -> admin.getTenant(TenantName.newBuilder().setName(tenant).build()))
+                .getDocument();
     }
 
     /// Returns the tenant's state after the last step.

@@ -71,8 +71,8 @@ public final class ScratchCopy implements Closeable {
     /// Writes the data as an etcd snapshot to a file that only its owner can read. The file appears
     /// whole or not at all.
     ///
-    /// @param access the documents with which a restored cluster's catalog begins
-    public void save(Path file, Map<String, String> access, Progress progress) throws IOException {
+    /// @param carried the documents with which a restored cluster's catalog begins, and the [DataOrigin]
+    public void save(Path file, Map<String, String> carried, Progress progress) throws IOException {
         Path unfinished = file.resolveSibling(file.getFileName() + ".part");
         Files.deleteIfExists(unfinished);
         Files.createFile(
@@ -88,7 +88,7 @@ public final class ScratchCopy implements Closeable {
                                 keyspace,
                                 MaintenanceService.STORAGE_VERSION,
                                 () -> progress.advance(1))
-                        .carrying(access)
+                        .carrying(carried)
                         .writeFile(out);
             }
             FileTrees.sync(unfinished);

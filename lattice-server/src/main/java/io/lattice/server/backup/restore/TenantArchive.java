@@ -87,6 +87,15 @@ public final class TenantArchive {
         return line.isEmpty() && !all.isEmpty();
     }
 
+    /// Returns the highest revision in any timeline, or 0.
+    public long highestRevision() {
+        return all.stream()
+                .flatMap(timeline -> timeline.objects().stream())
+                .mapToLong(ObjectName::revision)
+                .max()
+                .orElse(0);
+    }
+
     /// Returns the timeline with an id.
     public Timeline named(String id) throws IOException {
         return all.stream()

@@ -25,12 +25,19 @@ public final class TenantRestore {
 
     /// Copies a snapshot file, and returns whether the tenant still has to be opened.
     public static boolean ofSnapshot(
-            Path path, Path workDirectory, Importer importer, Progress progress)
+            Path path,
+            Path workDirectory,
+            boolean formerOwner,
+            Importer importer,
+            Progress progress)
             throws IOException, InterruptedException {
         importer.refresh();
         try (SnapshotFile file = SnapshotFile.open(path)) {
             String source = "snapshot " + HexFormat.of().formatHex(file.digest(true));
             importer.requireSource(source);
+            if (!formerOwner && importer.residence().getSource().isEmpty()) {
+                DataOrigin.of(file).requireSameOwner("--into", importer);
+            }
             if (!importer.residence().getCopied()) {
                 progress.begin("loading " + path.getFileName(), Files.size(path));
                 try (ScratchCopy copy =
@@ -92,8 +99,11 @@ public final class TenantRestore {
             TenantArchive saved = archive.tenant(tenant);
             restore = saved.plan(timelineId, target, progress);
             importer.requireSource(restore.timeline().asSource());
-            if (importer.tenant().equals(tenant) && !archive.selection().formerOwner()) {
-                requireSameOwner(archive, saved, restore, importer);
+            if (importer.tenant().equals(tenant)
+                    && !archive.selection().formerOwner()
+                    && !importer.hasId(restore.tenantId())) {
+                DataOrigin.of(archive, saved, restore, progress)
+                        .requireSameOwner("--into", importer);
             }
         }
         String source = restore.timeline().asSource();
@@ -114,28 +124,6 @@ public final class TenantRestore {
                     true,
                     copy,
                     progress);
-        }
-    }
-
-    /// Checks that a tenant does not get the data of an earlier tenant of its name. The ids decide only in
-    /// the cluster that owns the location, because another cluster creates its tenants with other ids.
-    private static void requireSameOwner(
-            Archive archive, TenantArchive saved, Restore restore, Importer importer)
-            throws IOException, InterruptedException {
-        String id = importer.residence().getTenantId();
-        boolean sameId = id.equals(restore.tenantId());
-        if (sameId && !id.isEmpty()) {
-            return;
-        }
-        String doubt = saved.formerOwnership(restore);
-        String owner = archive.owners().owner();
-        if (doubt == null && !sameId && !owner.isEmpty() && owner.equals(importer.clusterLife())) {
-            doubt = "the cluster has created that tenant anew";
-        }
-        if (doubt != null) {
-            throw new IOException(
-                    "--into: found the data of a former tenant %s (%s); allowed another name, or --former-owner to give that data to whoever has the name now"
-                            .formatted(importer.tenant(), doubt));
         }
     }
 }

@@ -1,8 +1,11 @@
 package io.lattice.server.backup.undo;
 
+import io.grpc.Status;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.restore.Archive;
+import io.lattice.server.backup.restore.DataOrigin;
+import io.lattice.server.backup.restore.Importer;
 import io.lattice.server.backup.restore.Restore;
 import io.lattice.server.backup.restore.RestoreTarget;
 import io.lattice.server.backup.restore.ScratchCopy;
@@ -172,6 +175,9 @@ public final class Undo {
             Restore restore = archive.plan(listed, target);
             long revision = restore.revision();
             boolean own = timeline.equals(live.getTimeline());
+            if (!own && !archive.selection().formerOwner()) {
+                requireSameOwner(DataOrigin.of(archive, timelines, restore, progress));
+            }
             if (target instanceof RestoreTarget.Time(long second)
                     && (!own || revision < live.getRevision())) {
                 requireReaches(timelines.coveredSecond(listed), revision, second);
@@ -184,6 +190,21 @@ public final class Undo {
                 return from(past, later, "the backup", goal, revision, tenant);
             }
         }
+    }
+
+    private void requireSameOwner(DataOrigin origin) throws IOException, InterruptedException {
+        Importer target = new Importer(cluster, origin.tenant());
+        try {
+            target.refresh();
+        } catch (EtcdException e) {
+            if (!e.hasCode(Status.Code.PERMISSION_DENIED)) {
+                throw e;
+            }
+            // A tenant's own client may undo too.
+            origin.requireNoDoubt("--timeline");
+            return;
+        }
+        origin.requireSameOwner("--timeline", target);
     }
 
     /// Fails if a backup ends before a time. The revisions that it lacks may be older than that time.
