@@ -223,6 +223,10 @@ class OwnershipTest {
         original.put("default", "k", "saved");
         original.awaitSaved("default");
         original.cluster().killAll();
+        BackedUpNode drill = restore("merged", folder, "--single-group");
+        drill.cluster().startAll();
+        assertThat(drill.run("backup", "now").err()).contains("restored as a copy", "--take-over");
+        drill.cluster().killAll();
         BackedUpNode successor = restore("brief", folder);
         successor.cluster().startAll();
 

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.commands;
 
+import com.google.common.collect.Iterables;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.backup.format.ErasureMark;
@@ -97,6 +98,15 @@ final class DirectoryRestore {
         }
         requireBump(restores.values(), bump);
         reportAbsent(saved, restores.values(), catalog, hasCatalog);
+        boolean copy =
+                choice.singleGroup
+                        || !choice.skipped.isEmpty()
+                        || (choice.tenant != null && saved.size() > 1);
+        if (copy) {
+            for (Restore restore : Iterables.concat(byGroup.values())) {
+                restore.markAsCopy();
+            }
+        }
         DataDirectory.restore(directory, byGroup, catalog, bump, progress);
         byGroup.forEach((group, placed) ->
                 placed.forEach(restore ->
@@ -106,7 +116,10 @@ final class DirectoryRestore {
                                                 BackupRestoreCommand.describe(restore, bump),
                                                 group,
                                                 directory))));
-        if (archive.owners().owner().isEmpty()) {
+        if (copy) {
+            report.add(
+                    "a cluster with merged groups or only some tenants is a copy, and writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
+        } else if (archive.owners().owner().isEmpty()) {
             report.add(
                     "the backup names no owner, so a restored cluster writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
         }

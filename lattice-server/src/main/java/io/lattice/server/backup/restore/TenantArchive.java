@@ -12,14 +12,12 @@ import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.terminal.Progress;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
-import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -332,26 +330,7 @@ public final class TenantArchive {
                 && owners.cameBy(Owners.Way.RETURNED)
                 && !selection.skipped().contains(timeline.id().id())
                 && folder.isOnlyOf(displaced, timeline.id())
-                && hasOwnChanges(timeline);
-    }
-
-    /// What a successor writes while it waits for the location is in its first base, and in no segment.
-    private boolean hasOwnChanges(Timeline timeline) {
-        long revision = timeline.objects().first().revision();
-        return timeline.segments().stream().anyMatch(ObjectName.Segment::hasChanges)
-                || (revision > Revision.EMPTY
-                        && line.stream()
-                                .allMatch(earlier -> endedBefore(earlier, timeline, revision)));
-    }
-
-    /// Returns false if a timeline may have had a revision when a later one began. That point may be pruned.
-    private boolean endedBefore(Timeline earlier, Timeline later, long revision) {
-        OptionalLong end = folder.end(earlier.id(), later.id());
-        return end.isEmpty()
-                || earlier.objects().stream()
-                        .filter(name -> name.sequence() >= end.getAsLong())
-                        .limit(1)
-                        .allMatch(name -> name.revision() < revision);
+                && folder.hasOwnChanges(timeline, line);
     }
 
     private IOException ambiguity(Timeline one, Timeline other) {
