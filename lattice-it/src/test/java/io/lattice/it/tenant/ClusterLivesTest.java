@@ -127,6 +127,20 @@ class ClusterLivesTest {
     }
 
     @Test
+    void aWholeRestoreServesItsFirstGroupWithoutTheOthers() {
+        start("whole");
+        grown.put(0, "default", "key", "first");
+        grown.lattice("backup", "now").orThrow();
+        nodes.killAll();
+        nodes.wipe(0);
+
+        restore(data(nodes, 0), "--at=now");
+        nodes.startNode(0);
+
+        awaitValue(grown, 0, "default", "first");
+    }
+
+    @Test
     void aCloneAndANodeWithABorrowedAddressWait() throws IOException {
         start("cloned");
         GrownCluster copy = prepare("clone", LatticeKind.growing(1, ""));

@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe. The poll runs on a virtual thread.
 public final class LifeKeeper implements AutoCloseable {
+    static final String FILE = "LIFE";
+
     private static final Logger LOG = LoggerFactory.getLogger(LifeKeeper.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Duration POLL_PAUSE = Duration.ofSeconds(2);
@@ -66,7 +68,7 @@ public final class LifeKeeper implements AutoCloseable {
             GroupClient groups)
             throws IOException {
         this.nodeId = nodeId;
-        this.file = new CheckedFile<>(dataDirectory.resolve("LIFE"), Life.parser());
+        this.file = new CheckedFile<>(dataDirectory.resolve(FILE), Life.parser());
         this.life = life;
         this.manifests = manifests;
         this.groups = groups;

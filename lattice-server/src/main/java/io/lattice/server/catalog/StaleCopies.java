@@ -13,8 +13,11 @@ import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -53,6 +56,10 @@ public final class StaleCopies implements AutoCloseable {
     private final Thread thread =
             Thread.ofVirtual().name("lattice-stale-copies").unstarted(this::run);
 
+    /// The folders that a restore has left for this start. A group among them was restored to the same point
+    /// as this node's groups, so nothing waits for it.
+    private final Set<String> restored = new HashSet<>();
+
     /// The ids of this node's logs, by group.
     private final Map<String, Long> compared = new ConcurrentHashMap<>();
 
@@ -83,6 +90,11 @@ public final class StaleCopies implements AutoCloseable {
         compared.putAll(
                 Objects.requireNonNullElse(file.read(), ComparedLogs.getDefaultInstance())
                         .getLogIdsMap());
+        if (Files.exists(dataDirectory.resolve(RestoredState.FOLDER))
+                && !Files.exists(dataDirectory.resolve(LifeKeeper.FILE))) {
+            FileTrees.list(dataDirectory)
+                    .forEach(entry -> restored.add(entry.getFileName().toString()));
+        }
     }
 
     /// Records that this node has opened the log of a group, which it does not serve yet.
@@ -159,6 +171,7 @@ public final class StaleCopies implements AutoCloseable {
                 .forEach((group, logId) -> {
                     Set<String> others = new TreeSet<>(all);
                     others.remove(group);
+                    others.removeIf(other -> restored.contains(RestoredState.folderOfGroup(other)));
                     if (cleared.containsAll(others)) {
                         markCompared(group, logId);
                         return;

@@ -297,8 +297,6 @@ final class ClusterAccess implements AutoCloseable {
         seenNames.startSaving();
         if (!config.grpc().insecure()) {
             exchange.start();
-        }
-        if (!config.grpc().insecure()) {
             revocations.start();
         }
         if (config.admin().balances()) {
