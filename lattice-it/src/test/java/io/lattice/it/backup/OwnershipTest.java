@@ -242,6 +242,7 @@ class OwnershipTest {
                 "the returned owner reports the successor's write",
                 found -> found.getMark().getConflict().contains("--take-over"));
         assertThat(newest(folder).err()).contains("side by side");
+        assertThat(lattice("backup", "verify", "--from", folder).err()).contains("--take-over");
         original.run("backup", "now", "--take-over").orThrow();
         original.run("backup", "status").orThrow();
         assertThat(newest(folder).orThrow().out()).contains("default at revision 2");

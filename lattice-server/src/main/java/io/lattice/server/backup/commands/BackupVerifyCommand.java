@@ -6,10 +6,12 @@ import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
 import io.lattice.server.backup.restore.Prefetch;
+import io.lattice.server.backup.restore.TenantArchive;
 import io.lattice.server.backup.restore.Verification;
 import io.lattice.server.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -27,7 +29,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Read every object of a backup, and check its hash and its link to the one before.",
-            "The exit status is 1 if an object is damaged or missing."
+            "The exit status is 1 if an object is damaged or missing, or if the timelines of two clusters compete."
         })
 final class BackupVerifyCommand implements Callable<Integer> {
 
@@ -68,10 +70,16 @@ final class BackupVerifyCommand implements Callable<Integer> {
                                 TimelineRoster.describe(lost));
             }
             for (List<String> names : Lists.partition(present, LISTED_TENANTS_MAX)) {
-                List<Timeline> timelines =
-                        Task.map(names, name -> archive.timelines(name, null)).stream()
-                                .flatMap(List::stream)
-                                .toList();
+                List<Timeline> timelines = new ArrayList<>();
+                for (TenantArchive saved : Task.map(names, archive::tenant)) {
+                    timelines.addAll(saved.all());
+                    try {
+                        saved.requireOneHistory();
+                    } catch (IOException e) {
+                        problems++;
+                        spec.commandLine().getErr().println("lattice: " + e.getMessage());
+                    }
+                }
                 try (Prefetch objects = Verification.prefetch(archive.store(), timelines)) {
                     for (Timeline timeline : timelines) {
                         problems += verify(archive, objects, timeline);

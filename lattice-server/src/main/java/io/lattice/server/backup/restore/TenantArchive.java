@@ -94,6 +94,13 @@ public final class TenantArchive {
                 .orElse(0);
     }
 
+    /// Checks that a restore of the newest point needs no choice between clusters.
+    public void requireOneHistory() throws IOException {
+        if (!line.isEmpty()) {
+            var _ = choose(new RestoreTarget.Latest());
+        }
+    }
+
     /// Returns the timeline with an id.
     public Timeline named(String id) throws IOException {
         return all.stream()
@@ -340,7 +347,7 @@ public final class TenantArchive {
                                 .formatted(lives(one).getLast(), lives(other).getLast())
                         : "Leave one out with --skip-timeline";
         return new IOException(
-                "tenant %s: two clusters have written side by side: %s and %s. %s, or choose this tenant's --timeline. lattice backup list shows them"
+                "tenant %s: two clusters have written side by side: %s and %s. %s, or choose this tenant's --timeline. lattice backup list shows them, and `lattice backup now --take-over` on the cluster to keep settles it"
                         .formatted(tenant, describe(one), describe(other), lives));
     }
 
