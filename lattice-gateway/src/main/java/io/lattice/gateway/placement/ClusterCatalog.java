@@ -364,16 +364,12 @@ public final class ClusterCatalog {
     static TenantDocument tenant(DocumentDraft draft, String name) {
         TenantDocument document = draft.tenants().get(name);
         if (document == null) {
-            throw unknownTenant(name);
+            throw refusal(
+                    Status.NOT_FOUND,
+                    "found the tenant %s; allowed one that `lattice tenant list` shows"
+                            .formatted(quote(name)));
         }
         return document;
-    }
-
-    static StatusRuntimeException unknownTenant(String name) {
-        return refusal(
-                Status.NOT_FOUND,
-                "found the tenant %s; allowed one that `lattice tenant list` shows"
-                        .formatted(quote(name)));
     }
 
     static void requireGroup(DocumentDraft draft, String group) {

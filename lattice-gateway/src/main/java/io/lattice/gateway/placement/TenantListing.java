@@ -87,13 +87,11 @@ public final class TenantListing {
         ClusterCatalog.requireUsableName(read, name);
         TenantDocument document = read.draft().tenants().get(name);
         NameSurvey found = catalog.survey(read, name);
-        if (document == null && found.copies().isEmpty() && !found.wasUsed()) {
-            throw ClusterCatalog.unknownTenant(name);
-        }
         TenantCopies.Builder copies =
                 TenantCopies.newBuilder().addAllCheckedGroups(found.groups().keySet());
         return (document == null
                         ? copies.addAllCopies(found.copies())
+                                .setUnknown(found.copies().isEmpty() && !found.wasUsed())
                         : copies.setDocument(document)
                                 .addAllCopies(catalog.locate(document, found).copies()))
                 .build();

@@ -57,7 +57,13 @@ final class TenantEraseCommand extends AdminCommand {
     }
 
     private TenantCopies copies(EtcdClient cluster) throws IOException, InterruptedException {
-        return cluster.admin(admin -> admin.listCopies(named(tenant)));
+        TenantCopies found = cluster.admin(admin -> admin.listCopies(named(tenant)));
+        if (found.getUnknown()) {
+            throw new IOException(
+                    "found the tenant \"%s\"; allowed one that `lattice tenant list` shows"
+                            .formatted(tenant));
+        }
+        return found;
     }
 
     /// Asks for the tenant first, because older nodes cannot list copies.
