@@ -284,7 +284,7 @@ class LiveRestoreTest {
     /// Makes a tenant's backup look as if a restored cluster had begun a second timeline.
     private static void addLaterTimeline(Path tenant) throws IOException {
         try (Stream<Path> timelines = Files.list(tenant)) {
-            Path first = timelines.findFirst().orElseThrow();
+            Path first = timelines.filter(Files::isDirectory).findFirst().orElseThrow();
             Path second = tenant.resolve("0002000000000000");
             Command.run(LIMIT, List.of("cp", "-r", first.toString(), second.toString())).orThrow();
         }

@@ -255,7 +255,7 @@ class GroupRecoveryTest {
         lattice("backup now").orThrow();
         suspend("acme");
         assertThat(lattice("tenant erase acme --data-in g2").out())
-                .contains("The backup has saved revision 3.");
+                .contains("The backup has saved revision 1000000003.");
         lattice("tenant erase acme --data-in g2 --yes").orThrow();
         awaitStatus("Tenant acme is not in its group");
         Command.Result partial = lattice("backup now");
@@ -371,8 +371,19 @@ class GroupRecoveryTest {
         grown.startMove("going", "g2");
         cluster.pause(1);
 
+        // Ratis ends a node that was paused for a minute, so the restores come later.
+        String removal = lattice("group remove g2 --lost --yes").orThrow().out();
+        awaitStatus("Node n2 was in the removed group g2");
+        cluster.kill(0);
+        cluster.resume(1);
+        grown.await(
+                "n2 drops the group",
+                () -> cluster.process(1).logText().contains("group g2 is closed"));
+        assertUnserved(1, "inside");
+        restart(0);
+
         // The advice depends on how far the moves have come.
-        ADVISED.matcher(lattice("group remove g2 --lost --yes").orThrow().out())
+        ADVISED.matcher(removal)
                 .results()
                 .map(advice -> advice.group(1))
                 .forEach(advice ->
@@ -383,13 +394,6 @@ class GroupRecoveryTest {
             awaitValue(2, tenant, "saved");
             grown.put(2, tenant, "k", "later");
         }
-        awaitStatus("Node n2 was in the removed group g2");
-        cluster.kill(0);
-        cluster.resume(1);
-        grown.await(
-                "n2 drops the group",
-                () -> cluster.process(1).logText().contains("group g2 is closed"));
-        assertUnserved(1, "inside");
     }
 
     @Test

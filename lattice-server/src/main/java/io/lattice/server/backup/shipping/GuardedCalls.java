@@ -49,7 +49,7 @@ final class GuardedCalls implements AutoCloseable {
                         Thread.ofPlatform().name(threadName).daemon().factory());
     }
 
-    /// Returns a store that can write, list and delete. It opens objects, but gives no content.
+    /// Returns a store whose calls can be abandoned.
     ///
     /// @param check runs while a call waits, and abandons the call by throwing
     ObjectStore store(Runnable check) {
@@ -138,8 +138,7 @@ final class GuardedCalls implements AutoCloseable {
 
         @Override
         public InputStream open(String path) throws IOException {
-            run(store -> store.open(path).close());
-            return InputStream.nullInputStream();
+            return new GuardedDownload(this, call(store -> store.open(path)));
         }
 
         @Override
@@ -176,6 +175,46 @@ final class GuardedCalls implements AutoCloseable {
         @Override
         public void close() {
             // The destination owns the real store.
+        }
+    }
+
+    /// The calls lock the download, because an abandoned one may still run when the download is closed.
+    private final class GuardedDownload extends InputStream {
+        private final Store store;
+        private final InputStream download;
+
+        GuardedDownload(Store store, InputStream download) {
+            this.store = store;
+            this.download = download;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return store.call(_ -> {
+                synchronized (download) {
+                    return download.read();
+                }
+            });
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            return store.call(_ -> {
+                synchronized (download) {
+                    return download.read(bytes, offset, length);
+                }
+            });
+        }
+
+        @Override
+        public void close() throws IOException {
+            var _ =
+                    submit(_ -> {
+                        synchronized (download) {
+                            download.close();
+                        }
+                        return true;
+                    });
         }
     }
 
