@@ -623,7 +623,11 @@ class ContinuousBackupTest {
                 LIMIT,
                 () -> {
                     Command.Result idle =
-                            restoreTo(CLUSTERS.directory("idle-" + UUID.randomUUID()), folder, at, "--skip-tenant=acme");
+                            restoreTo(
+                                    CLUSTERS.directory("idle-" + UUID.randomUUID()),
+                                    folder,
+                                    at,
+                                    "--skip-tenant=acme");
                     return idle.exit() == 0 && !idle.err().contains("--at");
                 });
         node.cluster().killAll();

@@ -132,7 +132,7 @@ class LiveRestoreTest {
         BackedUpNode node = start("idle");
         node.put("acme", "k", "one");
         node.awaitSaved("acme");
-        List<String> follow = followIntoCopy(node, "acme");
+        List<String> follow = followIntoCopy(node, folder("idle"), "acme");
 
         try (ServerProcess follower =
                 ServerProcess.start("follow", follow, Map.of(), CLUSTERS.directory("idle.log"))) {
@@ -151,8 +151,19 @@ class LiveRestoreTest {
         followOnce(node, "acme").orThrow();
         double polled = progressSecond(node);
         Await.until("the next second begins", LIMIT, () -> Instant.now().getEpochSecond() > polled);
-        addLaterTimeline(folder("idle").resolve("acme"));
-        assertThat(followOnce(node, "acme").err()).contains("has begun the timeline");
+        // The source would notice that timeline in its own location, and write segments beside it.
+        Path copied = Files.createDirectories(folder("idle-copied"));
+        Command.run(
+                        LIMIT,
+                        List.of(
+                                "cp",
+                                "-r",
+                                folder("idle").resolve("acme").toString(),
+                                copied.toString()))
+                .orThrow();
+        addLaterTimeline(copied.resolve("acme"));
+        assertThat(run(followIntoCopy(node, copied, "acme"), "--once").err())
+                .contains("has begun the timeline");
         assertThat(progressSecond(node)).isEqualTo(polled);
 
         recreate(node, "copy");
@@ -272,13 +283,13 @@ class LiveRestoreTest {
         return Command.run(LIMIT, Stream.concat(command.stream(), Stream.of(options)).toList());
     }
 
-    private static List<String> followIntoCopy(BackedUpNode node, String tenant) {
+    private static List<String> followIntoCopy(BackedUpNode node, Path from, String tenant) {
         return node.connected(
-                "backup", "follow", "--from", folder("idle"), "--tenant=" + tenant, "--into=copy");
+                "backup", "follow", "--from", from, "--tenant=" + tenant, "--into=copy");
     }
 
     private static Command.Result followOnce(BackedUpNode node, String tenant) {
-        return run(followIntoCopy(node, tenant), "--once");
+        return run(followIntoCopy(node, folder("idle"), tenant), "--once");
     }
 
     /// Makes a tenant's backup look as if a restored cluster had begun a second timeline.
