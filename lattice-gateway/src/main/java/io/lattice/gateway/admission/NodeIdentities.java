@@ -25,8 +25,6 @@ public final class NodeIdentities {
 
     private static final String INTRODUCE = GroupsGrpc.getIntroduceMethod().getFullMethodName();
     private static final String GREET = GroupsGrpc.getGreetMethod().getFullMethodName();
-    private static final String READ_CATALOG =
-            GroupsGrpc.getReadCatalogMethod().getFullMethodName();
 
     private final Supplier<Tenants> tenants;
     private final Administration rules;
@@ -40,7 +38,7 @@ public final class NodeIdentities {
     private final Cache<X509Certificate, Set<String>> parsed =
             CacheBuilder.newBuilder().weakKeys().maximumSize(CACHED_MAX).build();
     private final AtomicBoolean refused = new AtomicBoolean();
-    private volatile Peers peers = new Peers(Set.of(), Oldest.CURRENT, false);
+    private volatile Peers peers = new Peers(Set.of(), Oldest.CURRENT);
 
     /// The rules of the oldest version that a node runs. Such a node cannot introduce itself. Its own port
     /// is as lenient, so following its rules opens nothing.
@@ -53,9 +51,7 @@ public final class NodeIdentities {
     /// What is known of the cluster's nodes.
     ///
     /// @param hosts the hosts of their Raft addresses
-    /// @param awaitsCaller whether a node may be joining with a certificate that is valid for no host. It
-    ///     reads the catalog before it opens its own port
-    public record Peers(Set<String> hosts, Oldest oldest, boolean awaitsCaller) {}
+    public record Peers(Set<String> hosts, Oldest oldest) {}
 
     /// Creates the knowledge of one node.
     ///
@@ -122,12 +118,11 @@ public final class NodeIdentities {
                 || admitsUnlisted(now)
                 || known.oldest == Oldest.ADMITS_UNLISTED
                 || method.equals(GREET)
-                || (known.awaitsCaller && method.equals(READ_CATALOG))
                 || Rights.of(Client.checked(identities, null), rules, now).listedAdministrator()) {
             return null;
         }
         refused.set(true);
-        return "found a certificate that is valid for no node's address in a closed cluster; allowed a node's, once `lattice node add` or `etcdctl member add` has added the node";
+        return "found a certificate that is valid for no node's address in a closed cluster; allowed a node's, once `lattice node add` or `etcdctl member add` has added the node, or one that admin.identities names";
     }
 
     /// A first group that has lost its catalog must hear the surviving nodes, although its configuration closes it.

@@ -6,7 +6,6 @@ import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.NodeIdentities;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
-import io.lattice.gateway.security.PeerCheck;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.peer.GroupsGrpc;
@@ -68,13 +67,10 @@ final class NodeIntroductions implements AutoCloseable {
 
     /// Returns this node's introduction.
     Introduction own() {
-        Set<String> hosts = listedHosts();
-        Introduction.Builder own = Introduction.newBuilder().addAllHosts(hosts);
+        Introduction.Builder own = Introduction.newBuilder().addAllHosts(listedHosts());
         X509Certificate caller = identities.own();
         if (caller != null) {
-            own.addAllCallerIdentities(identities.of(caller))
-                    .setCallerWithoutHost(
-                            hosts.stream().noneMatch(host -> PeerCheck.isGoodFor(caller, host)));
+            own.addAllCallerIdentities(identities.of(caller));
         }
         return own.build();
     }
@@ -172,10 +168,7 @@ final class NodeIntroductions implements AutoCloseable {
                         hosts,
                         versions.values().stream()
                                 .min(Comparator.naturalOrder())
-                                .orElse(NodeIdentities.Oldest.CURRENT),
-                        !heard.keySet().containsAll(manifests.current().nodes().values())
-                                && heard.values().stream()
-                                        .anyMatch(Introduction::getCallerWithoutHost)));
+                                .orElse(NodeIdentities.Oldest.CURRENT)));
     }
 
     @Override
