@@ -1,5 +1,10 @@
 package io.lattice.gateway.groups;
 
+import io.lattice.gateway.admission.Route;
+import io.lattice.proto.store.ClockSetback;
+import java.util.List;
+import io.lattice.gateway.rpc.Proposals;
+
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.lattice.proto.command.Command;
@@ -73,18 +78,22 @@ public final class GroupHandlers {
         }
         String name = request.getGroup();
         try {
-            Residence residence =
-                    apply(
-                            name,
-                            service.member(name),
-                            request.getKeyspace(),
-                            request.getStep(),
-                            deadline);
-            return StepReply.newBuilder().setResidence(residence).build();
+            GroupHandle group = service.member(name);
+Keyspace before = group.keyspace(request.getKeyspace());
+Residence residence = apply(name, group, request.getKeyspace(), request.getStep(), deadline);
+if (request.getStep().getCreate().getKeepData()) { keepSetbacks(group, before, residence, deadline); }
+return StepReply.newBuilder().setResidence(residence).build();
         } catch (RefusalException e) {
             return StepReply.newBuilder().setRefusal(e.refusal().name()).build();
         }
     }
+
+/// A new owner starts with an empty backup mark, but the kept history still has the times that a clock has hidden.
+private static void keepSetbacks(GroupHandle group, Keyspace before, Residence after, Deadline deadline) throws InterruptedException {
+List<ClockSetback> setbacks = before.backup().getSetbacksList();
+if (setbacks.isEmpty() || before.residence().getTenantId().equals(after.getTenantId())) { return; }
+var _ = Blocking.await(Proposals.changeMark(group, new Route(before.id(), after.getSince()), mark -> mark.clearSetbacks().addAllSetbacks(setbacks)), deadline);
+}
 
     /// Applies a step through this node's member of a group.
     ///

@@ -74,7 +74,8 @@ public final class ClockSetbacks {
         return kept;
     }
 
-    private static ClockSetback merged(ClockSetback earlier, ClockSetback later) {
+    /// Returns a setback that covers two others.
+public static ClockSetback merged(ClockSetback earlier, ClockSetback later) {
         return later.toBuilder()
                 .setFirstSecond(Math.min(earlier.getFirstSecond(), later.getFirstSecond()))
                 .setLastSecond(Math.max(earlier.getLastSecond(), later.getLastSecond()))

@@ -1,5 +1,9 @@
 package io.lattice.server.backup.restore;
 
+import java.util.List;
+import io.lattice.proto.store.ClockSetback;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
+
 import io.lattice.server.backup.format.ObjectName;
 import java.io.IOException;
 import java.util.regex.Matcher;
@@ -9,13 +13,13 @@ import java.util.regex.Pattern;
 /// Restoring a point gives the same state whenever it is done, which a [RestoreTarget] does not.
 record Point(long sequence, long revision) {
 
-    private static final Pattern FORM = Pattern.compile("(\\d{1,18})-(\\d{1,19})");
+    private static final Pattern FORM = Pattern.compile("(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?");
 
     static Point endOf(ObjectName name) {
         return new Point(name.sequence(), name.revision());
     }
 
-    /// Parses what [#toString] has printed.
+    /// Parses what [#toString] or [#asPosition] has printed.
     static Point parse(String text) throws IOException {
         Matcher parts = FORM.matcher(text);
         if (!parts.matches()) {
@@ -26,7 +30,21 @@ record Point(long sequence, long revision) {
         return new Point(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));
     }
 
-    /// Returns whether an object has this point's state, or leads to it.
+    /// Returns this point as a standby's position. It includes one period that covers the setbacks of the
+/// source's clocks, because a promotion may be unable to read the backup.
+String asPosition(List<ClockSetback> setbacks) {
+return setbacks.stream().reduce(ClockSetbacks::merged)
+.map(all -> "%s setback %s-%s-%s".formatted(this, all.getFirstSecond(), all.getLastSecond(), all.getMarkedSecond())).orElse(toString());
+}
+
+/// Returns the setback that [#asPosition] has recorded, if there is one.
+static List<ClockSetback> setbacksOf(String position) {
+Matcher parts = FORM.matcher(position);
+if (!parts.matches() || parts.group(3) == null) { return List.of(); }
+return List.of(ClockSetback.newBuilder().setFirstSecond(Long.parseLong(parts.group(3))).setLastSecond(Long.parseLong(parts.group(4))).setMarkedSecond(Long.parseLong(parts.group(5))).build());
+}
+
+/// Returns whether an object has this point's state, or leads to it.
     boolean isIn(ObjectName name) {
         return name.sequence() == sequence
                 && (name.revision() == revision

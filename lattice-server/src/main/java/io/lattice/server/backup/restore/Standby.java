@@ -1,5 +1,7 @@
 package io.lattice.server.backup.restore;
 
+import io.lattice.proto.store.ClockSetback;
+
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
@@ -220,7 +222,7 @@ public final class Standby {
                 segments.stream().filter(segment -> !segment.equals(imported)).toList();
         try (Scratch scratch = Scratch.in(archive.workDirectory());
                 Prefetch objects = new Prefetch(archive.store(), listed, lacking)) {
-            Path file = scratch.resolve("segment");
+            Path file = scratch.resolve("segment"); List<ClockSetback> setbacks = new Points(archive.store(), listed).setbacks();
             Link link = null;
             for (ObjectName.Segment segment : segments) {
                 if (segment.equals(imported)) {
@@ -241,7 +243,7 @@ public final class Standby {
                                 timeline,
                                 segment,
                                 null,
-                                importer.segmentSink(Point.endOf(segment).toString()));
+                                importer.segmentSink(Point.endOf(segment).asPosition(setbacks)));
                 imported = segment;
                 importedLink = link;
             }
