@@ -172,7 +172,11 @@ public final class GroupClient {
         // failed.
         CallOptions options = request.getRefresh() ? timed.withWaitForReady() : timed;
         Map<String, NodeState> states = new HashMap<>();
-        callAll(nodes, GroupsGrpc.getGreetMethod(), request, options)
+        MethodDescriptor<GreetRequest, NodeState> method =
+                request.getRemembered()
+                        ? GroupsGrpc.getRecallMethod()
+                        : GroupsGrpc.getGreetMethod();
+        callAll(nodes, method, request, options)
                 .forEach((node, state) -> {
                     if (state.getNodeId().equals(node.nodeId())) {
                         states.put(node.nodeId(), state);

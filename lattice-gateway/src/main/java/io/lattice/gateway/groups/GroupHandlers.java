@@ -1,12 +1,9 @@
 package io.lattice.gateway.groups;
 
-import io.lattice.gateway.admission.Route;
-import io.lattice.proto.store.ClockSetback;
-import java.util.List;
-import io.lattice.gateway.rpc.Proposals;
-
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Route;
+import io.lattice.gateway.rpc.Proposals;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.peer.DescribeGroupRequest;
@@ -17,6 +14,7 @@ import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import io.lattice.proto.peer.StepReply;
 import io.lattice.proto.peer.StepRequest;
+import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
@@ -26,6 +24,7 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.DataHash;
 import io.lattice.statemachine.query.DataPart;
 import io.lattice.statemachine.txn.RefusalException;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
 
@@ -79,21 +78,34 @@ public final class GroupHandlers {
         String name = request.getGroup();
         try {
             GroupHandle group = service.member(name);
-Keyspace before = group.keyspace(request.getKeyspace());
-Residence residence = apply(name, group, request.getKeyspace(), request.getStep(), deadline);
-if (request.getStep().getCreate().getKeepData()) { keepSetbacks(group, before, residence, deadline); }
-return StepReply.newBuilder().setResidence(residence).build();
+            Keyspace before = group.keyspace(request.getKeyspace());
+            Residence residence =
+                    apply(name, group, request.getKeyspace(), request.getStep(), deadline);
+            if (request.getStep().getCreate().getKeepData()) {
+                keepSetbacks(group, before, residence, deadline);
+            }
+            return StepReply.newBuilder().setResidence(residence).build();
         } catch (RefusalException e) {
             return StepReply.newBuilder().setRefusal(e.refusal().name()).build();
         }
     }
 
-/// A new owner starts with an empty backup mark, but the kept history still has the times that a clock has hidden.
-private static void keepSetbacks(GroupHandle group, Keyspace before, Residence after, Deadline deadline) throws InterruptedException {
-List<ClockSetback> setbacks = before.backup().getSetbacksList();
-if (setbacks.isEmpty() || before.residence().getTenantId().equals(after.getTenantId())) { return; }
-var _ = Blocking.await(Proposals.changeMark(group, new Route(before.id(), after.getSince()), mark -> mark.clearSetbacks().addAllSetbacks(setbacks)), deadline);
-}
+    /// A new owner starts with an empty backup mark, but the kept history still has the times that a clock has hidden.
+    private static void keepSetbacks(
+            GroupHandle group, Keyspace before, Residence after, Deadline deadline)
+            throws InterruptedException {
+        List<ClockSetback> setbacks = before.backup().getSetbacksList();
+        if (setbacks.isEmpty() || before.residence().getTenantId().equals(after.getTenantId())) {
+            return;
+        }
+        var _ =
+                Blocking.await(
+                        Proposals.changeMark(
+                                group,
+                                new Route(before.id(), after.getSince()),
+                                mark -> mark.clearSetbacks().addAllSetbacks(setbacks)),
+                        deadline);
+    }
 
     /// Applies a step through this node's member of a group.
     ///

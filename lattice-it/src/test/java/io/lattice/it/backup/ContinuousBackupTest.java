@@ -539,13 +539,18 @@ class ContinuousBackupTest {
         assertThat(node.run("undo", "--tenant=copy", "--to", hidden, "--dry-run").err())
                 .contains("clock had jumped");
 
-node.run("backup", "follow", "--from", folder, "--tenant=default", "--into=acme", "--once").orThrow();
-node.run("tenant", "promote", "acme", "--bump-revision=0").orThrow();
-node.cluster().killAll();
-Files.writeString(spec.config(), Files.readString(spec.config()).replace("tenant.acme", "tenant.other"));
-node.cluster().startAll();
-node.run("tenant", "create", "acme", "--keep-data").orThrow();
-assertThat(node.run("undo", "--tenant=acme", "--to", hidden, "--dry-run").err()).as("a promotion and a new owner keep the setback").contains("clock had jumped");
+        node.run("backup", "follow", "--from", folder, "--tenant=default", "--into=acme", "--once")
+                .orThrow();
+        node.run("tenant", "promote", "acme", "--bump-revision=0").orThrow();
+        node.cluster().killAll();
+        Files.writeString(
+                spec.config(),
+                Files.readString(spec.config()).replace("tenant.acme", "tenant.other"));
+        node.cluster().startAll();
+        node.run("tenant", "create", "acme", "--keep-data").orThrow();
+        assertThat(node.run("undo", "--tenant=acme", "--to", hidden, "--dry-run").err())
+                .as("a promotion and a new owner keep the setback")
+                .contains("clock had jumped");
     }
 
     @Test

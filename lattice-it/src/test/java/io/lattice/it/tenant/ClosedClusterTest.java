@@ -142,6 +142,13 @@ class ClosedClusterTest {
                                                 .readCatalog(
                                                         ReadCatalogRequest.getDefaultInstance())))
                 .hasMessageContaining("valid for no node's address");
+        GreetRequest curious = GreetRequest.newBuilder().setRemembered(true).build();
+        assertThatThrownBy(() ->
+                        stranger.callPort(
+                                0,
+                                grown.cluster().node(0).raftPort(),
+                                channel -> GroupsGrpc.newBlockingStub(channel).recall(curious)))
+                .hasMessageContaining("valid for no node's address");
         assertThatThrownBy(greet).hasMessageContaining("allowed a node's");
         assertThat(operator.lattice("tenant set posing --identity=localhost").err())
                 .contains("which a node's certificate has");

@@ -175,7 +175,11 @@ final class ClusterAccess implements AutoCloseable {
                 new NodeIntroductions(
                         nodes, manifests.source(), client, () -> served(StandaloneManifest.GROUP));
         service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());
-        service.handle(GroupsGrpc.getGreetMethod(), this::greet);
+        service.handle(GroupsGrpc.getRecallMethod(), this::greet);
+        service.handle(
+                GroupsGrpc.getGreetMethod(),
+                (request, deadline) ->
+                        greet(request.toBuilder().clearRemembered().build(), deadline));
         if (own != null && !cluster.join().isEmpty()) {
             own.awaitListed(cluster.raftAddress().toString());
             tenants.refresh();

@@ -75,7 +75,7 @@ public final class ClockSetbacks {
     }
 
     /// Returns a setback that covers two others.
-public static ClockSetback merged(ClockSetback earlier, ClockSetback later) {
+    public static ClockSetback merged(ClockSetback earlier, ClockSetback later) {
         return later.toBuilder()
                 .setFirstSecond(Math.min(earlier.getFirstSecond(), later.getFirstSecond()))
                 .setLastSecond(Math.max(earlier.getLastSecond(), later.getLastSecond()))

@@ -279,7 +279,10 @@ public final class Importer {
     ///
     /// @param bump the amount by which to raise the revision; if positive, all history is compacted
     public void open(long bump) throws IOException, InterruptedException {
-        if (setbacks.isEmpty()) { carry(Point.setbacksOf(residence().getPosition())); } long deadline = System.nanoTime() + OPEN_WAIT.toNanos();
+        if (setbacks.isEmpty()) {
+            carry(Point.setbacksOf(residence().getPosition()));
+        }
+        long deadline = System.nanoTime() + OPEN_WAIT.toNanos();
         ImportStep.Open.Builder open =
                 ImportStep.Open.newBuilder()
                         .setBump(bump)

@@ -1,11 +1,10 @@
 package io.lattice.server.backup.restore;
 
-import java.util.List;
 import io.lattice.proto.store.ClockSetback;
-import io.lattice.statemachine.mvcc.ClockSetbacks;
-
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
 import java.io.IOException;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -13,7 +12,9 @@ import java.util.regex.Pattern;
 /// Restoring a point gives the same state whenever it is done, which a [RestoreTarget] does not.
 record Point(long sequence, long revision) {
 
-    private static final Pattern FORM = Pattern.compile("(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?");
+    private static final Pattern FORM =
+            Pattern.compile(
+                    "(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?");
 
     static Point endOf(ObjectName name) {
         return new Point(name.sequence(), name.revision());
@@ -31,20 +32,35 @@ record Point(long sequence, long revision) {
     }
 
     /// Returns this point as a standby's position. It includes one period that covers the setbacks of the
-/// source's clocks, because a promotion may be unable to read the backup.
-String asPosition(List<ClockSetback> setbacks) {
-return setbacks.stream().reduce(ClockSetbacks::merged)
-.map(all -> "%s setback %s-%s-%s".formatted(this, all.getFirstSecond(), all.getLastSecond(), all.getMarkedSecond())).orElse(toString());
-}
+    /// source's clocks, because a promotion may be unable to read the backup.
+    String asPosition(List<ClockSetback> setbacks) {
+        return setbacks.stream()
+                .reduce(ClockSetbacks::merged)
+                .map(all ->
+                        "%s setback %s-%s-%s"
+                                .formatted(
+                                        this,
+                                        all.getFirstSecond(),
+                                        all.getLastSecond(),
+                                        all.getMarkedSecond()))
+                .orElse(toString());
+    }
 
-/// Returns the setback that [#asPosition] has recorded, if there is one.
-static List<ClockSetback> setbacksOf(String position) {
-Matcher parts = FORM.matcher(position);
-if (!parts.matches() || parts.group(3) == null) { return List.of(); }
-return List.of(ClockSetback.newBuilder().setFirstSecond(Long.parseLong(parts.group(3))).setLastSecond(Long.parseLong(parts.group(4))).setMarkedSecond(Long.parseLong(parts.group(5))).build());
-}
+    /// Returns the setback that [#asPosition] has recorded, if there is one.
+    static List<ClockSetback> setbacksOf(String position) {
+        Matcher parts = FORM.matcher(position);
+        if (!parts.matches() || parts.group(3) == null) {
+            return List.of();
+        }
+        return List.of(
+                ClockSetback.newBuilder()
+                        .setFirstSecond(Long.parseLong(parts.group(3)))
+                        .setLastSecond(Long.parseLong(parts.group(4)))
+                        .setMarkedSecond(Long.parseLong(parts.group(5)))
+                        .build());
+    }
 
-/// Returns whether an object has this point's state, or leads to it.
+    /// Returns whether an object has this point's state, or leads to it.
     boolean isIn(ObjectName name) {
         return name.sequence() == sequence
                 && (name.revision() == revision

@@ -1,7 +1,6 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.proto.store.ClockSetback;
-
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
@@ -222,7 +221,8 @@ public final class Standby {
                 segments.stream().filter(segment -> !segment.equals(imported)).toList();
         try (Scratch scratch = Scratch.in(archive.workDirectory());
                 Prefetch objects = new Prefetch(archive.store(), listed, lacking)) {
-            Path file = scratch.resolve("segment"); List<ClockSetback> setbacks = new Points(archive.store(), listed).setbacks();
+            Path file = scratch.resolve("segment");
+            List<ClockSetback> setbacks = new Points(archive.store(), listed).setbacks();
             Link link = null;
             for (ObjectName.Segment segment : segments) {
                 if (segment.equals(imported)) {
