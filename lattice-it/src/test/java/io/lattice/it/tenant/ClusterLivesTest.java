@@ -188,12 +188,15 @@ class ClusterLivesTest {
         nodes.awaitReady(0);
         awaitLog(grown, 0, "keeps that copy");
 
+        assertThat(grown.lattice("backup", "now").err())
+                .containsPattern("_catalog.* are not backed up");
         assertThat(grown.lattice("catalog", "rebuild", "--keep", "--yes").orThrow().out())
                 .contains("/clustor/v1/tenants/later");
 
         awaitValue(grown, 0, "acme", "original");
         grown.lattice("tenant", "create", "later", "--keep-data").orThrow();
         awaitValue(grown, 0, "later", "kept");
+        grown.await("the backup continues", () -> grown.lattice("backup", "now").exit() == 0);
     }
 
     @Test

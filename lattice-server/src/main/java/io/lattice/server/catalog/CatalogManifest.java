@@ -263,6 +263,14 @@ public final class CatalogManifest implements ManifestSource {
         return rivals.all();
     }
 
+    /// Returns whether a running node has all changes of this node's catalog, and later ones.
+    public boolean isSuperseded() {
+        return rivals().stream()
+                .anyMatch(rival ->
+                        CatalogHistories.supersedes(rival.copy(), held.copy)
+                                && !CatalogHistories.continues(held.copy, rival.copy()));
+    }
+
     /// Returns the nodes that keep their copies against the first group's catalog. The one with the
     /// most changes comes first.
     public List<String> rivalNodes() {

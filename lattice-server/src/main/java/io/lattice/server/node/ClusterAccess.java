@@ -144,7 +144,7 @@ final class ClusterAccess implements AutoCloseable {
                         tenants,
                         this::served,
                         () -> copy != null && copy.hasCatalog(),
-                        this::withholds);
+                        (group, data) -> withholds(group, data) || awaitsRebuild(data));
         this.parts =
                 AdminParts.of(
                         directory,
@@ -239,6 +239,13 @@ final class ClusterAccess implements AutoCloseable {
     /// Returns whether another group may have superseded a group's copy of a tenant.
     boolean withholds(String group, Keyspace copy) {
         return staleCopies != null && staleCopies.withholds(group, copy);
+    }
+
+    /// Returns whether a tenant's backup must not begin yet. Under a superseded catalog, its timeline could make a
+    /// former owner's data, or a catalog without the latest revocations, the newest.
+    private boolean awaitsRebuild(Keyspace data) {
+        CatalogManifest copy = manifests.catalog();
+        return copy != null && data.backup().getTimeline().isEmpty() && copy.isSuperseded();
     }
 
     /// Returns the groups whose silence keeps this node from serving a group.
