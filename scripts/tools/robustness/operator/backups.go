@@ -3,7 +3,7 @@ package operator
 import (
 	"context"
 	"errors"
-	"strings"
+	"regexp"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -13,6 +13,10 @@ import (
 
 // catalog is the name under which the catalog is backed up.
 const catalog = "_catalog"
+
+// needsTakeOver matches the failures that an operator is told to settle. A group may have been forced from a disk
+// that is older than a tenant's first timeline, or restored with --skip-tenant.
+var needsTakeOver = regexp.MustCompile("does not descend|restored as a copy")
 
 // save waits until the backup has everything.
 func (o *Operator) save() error { return o.requestBackup(false) }
@@ -24,9 +28,8 @@ func (o *Operator) requestBackup(base bool) error {
 	}
 	return breaking(living, o.anyNode().AwaitGRPC(func(ctx context.Context, client *clientv3.Client) error {
 		err := backup.Now(ctx, client, base, names...)
-		// A group may have been forced from a disk that is older than a tenant's first timeline.
 		var failed *backup.FailedError
-		if errors.As(err, &failed) && strings.Contains(failed.Failure, "does not descend") {
+		if errors.As(err, &failed) && needsTakeOver.MatchString(failed.Failure) {
 			return errors.Join(err, backup.TakeOver(ctx, client, failed.Tenant))
 		}
 		return err
