@@ -51,6 +51,7 @@ public record TenantDirectory(
 
     /// Returns the tenants that this node hosts, sorted by name.
     public List<HostedTenant> hosted() {
+        Tenants seen = tenants.get();
         List<HostedTenant> hosted = new ArrayList<>();
         for (Tenant tenant : all()) {
             GroupHandle group = groups.apply(tenant.group());
@@ -60,7 +61,9 @@ public record TenantDirectory(
                 hosted.add(new HostedTenant(tenant, group));
             }
         }
-        return hosted;
+        // A new catalog may have lifted the withholding of a copy that only the former one leads
+        // to.
+        return tenants.get().equals(seen) ? hosted : hosted();
     }
 
     /// Returns a tenant of the cluster.

@@ -119,7 +119,7 @@ public record DataOrigin(
         if (!target.residence().getTenantId().equals(tenantId)
                 && !life.isEmpty()
                 && life.equals(target.clusterLife())) {
-            throw refusal(option, "the cluster has created that tenant anew");
+            throw refusal(option, "the cluster has created that tenant again");
         }
         if (target.hasDismissed(certificates)) {
             throw refusal(
