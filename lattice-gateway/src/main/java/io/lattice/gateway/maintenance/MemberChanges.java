@@ -58,7 +58,7 @@ final class MemberChanges {
     /// @return the members after the change, as `MemberList` shows them; fails with an exception
     ///     that [ErrorMapper] can map
     CompletableFuture<List<Member>> make(ChangeMembers.Builder wanted) {
-        AgreedMembers members = directory.members();
+        AgreedMembers members = directory.membersBefore(wanted);
         List<String> leaving = directory.leaving();
         if (wanted.hasAdd()) {
             wanted.getAddBuilder().addAllFormer(leaving);

@@ -1,6 +1,7 @@
 package io.lattice.gateway.maintenance;
 
 import io.lattice.gateway.rpc.MemberIds;
+import io.lattice.proto.command.ChangeMembersOrBuilder;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.etcdserverpb.Member;
@@ -19,9 +20,17 @@ record MemberDirectory(GroupHandle raft) {
     /// Returns the current members.
     AgreedMembers members() {
         AgreedMembers agreed = raft.agreedMembers();
-        return agreed.isEmpty()
-                ? new AgreedMembers(raft.members().stream().map(this::of).toList())
-                : agreed;
+        return agreed.isEmpty() ? inRaft() : agreed;
+    }
+
+    /// Returns the members to which a change applies.
+    AgreedMembers membersBefore(ChangeMembersOrBuilder change) {
+        AgreedMembers agreed = raft.agreedMembers();
+        return agreed.isEmpty() ? FoundingMembers.of(inRaft(), change) : agreed;
+    }
+
+    private AgreedMembers inRaft() {
+        return new AgreedMembers(raft.members().stream().map(this::of).toList());
     }
 
     private ClusterMember of(GroupHandle.Member member) {
