@@ -2,8 +2,6 @@ package io.lattice.gateway.groups;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
-import io.lattice.gateway.admission.Route;
-import io.lattice.gateway.rpc.Proposals;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.peer.DescribeGroupRequest;
@@ -14,7 +12,6 @@ import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import io.lattice.proto.peer.StepReply;
 import io.lattice.proto.peer.StepRequest;
-import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
@@ -24,7 +21,6 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.DataHash;
 import io.lattice.statemachine.query.DataPart;
 import io.lattice.statemachine.txn.RefusalException;
-import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
 
@@ -78,33 +74,13 @@ public final class GroupHandlers {
         String name = request.getGroup();
         try {
             GroupHandle group = service.member(name);
-            Keyspace before = group.keyspace(request.getKeyspace());
+
             Residence residence =
                     apply(name, group, request.getKeyspace(), request.getStep(), deadline);
-            if (request.getStep().getCreate().getKeepData()) {
-                keepSetbacks(group, before, residence, deadline);
-            }
             return StepReply.newBuilder().setResidence(residence).build();
         } catch (RefusalException e) {
             return StepReply.newBuilder().setRefusal(e.refusal().name()).build();
         }
-    }
-
-    /// A new owner starts with an empty backup mark, but the kept history still has the times that a clock has hidden.
-    private static void keepSetbacks(
-            GroupHandle group, Keyspace before, Residence after, Deadline deadline)
-            throws InterruptedException {
-        List<ClockSetback> setbacks = before.backup().getSetbacksList();
-        if (setbacks.isEmpty() || before.residence().getTenantId().equals(after.getTenantId())) {
-            return;
-        }
-        var _ =
-                Blocking.await(
-                        Proposals.changeMark(
-                                group,
-                                new Route(before.id(), after.getSince()),
-                                mark -> mark.clearSetbacks().addAllSetbacks(setbacks)),
-                        deadline);
     }
 
     /// Applies a step through this node's member of a group.
@@ -113,13 +89,19 @@ public final class GroupHandlers {
     public static Residence apply(
             String name, GroupHandle group, int keyspace, ResidenceStep step, Deadline deadline)
             throws InterruptedException {
-        boolean identified = !step.getTenantId().isEmpty() || step.getCreate().hasArrive();
-        requireLevel(
-                name,
-                group.featureLevel(),
-                identified ? FeatureLevel.IDENTITIES : FeatureLevel.TENANTS);
+        requireLevel(name, group.featureLevel(), levelOf(step, group.keyspace(keyspace)));
         Command command = Command.newBuilder().setKeyspace(keyspace).setResidenceStep(step).build();
         return (Residence) Blocking.propose(group, command, deadline).response();
+    }
+
+    private static int levelOf(ResidenceStep step, Keyspace before) {
+        if (step.getCreate().getKeepData()
+                && before.backup().getSetbacksCount() > 0
+                && !before.residence().getTenantId().equals(step.getTenantId())) {
+            return FeatureLevel.KEPT_SETBACKS;
+        }
+        boolean identified = !step.getTenantId().isEmpty() || step.getCreate().hasArrive();
+        return identified ? FeatureLevel.IDENTITIES : FeatureLevel.TENANTS;
     }
 
     private GroupState describe(DescribeGroupRequest request, Deadline deadline)

@@ -8,6 +8,7 @@ import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.auth.TokenListener;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.lease.Lessor;
 import io.lattice.statemachine.mvcc.EntryBatch;
@@ -74,12 +75,7 @@ final class ResidenceOperations {
         }
         if (step.getCreate().getKeepData() && before.isResident() && isNewer(step, known)) {
             if (!sameOwner) {
-                // A timeline has one owner, so the backup starts a new one.
-                batch.setBackup(
-                        before.id(),
-                        BackupMark.newBuilder()
-                                .setVersion(before.backup().getVersion() + 1)
-                                .build());
+                batch.setBackup(before.id(), markOfNewOwner(before.backup(), batch.featureLevel()));
             }
             batch.setResidence(
                     before.id(),
@@ -100,6 +96,15 @@ final class ResidenceOperations {
                     .setPosition(arrive.getPosition());
         }
         return settle(batch, before, step, next);
+    }
+
+    /// A timeline has one owner, so the backup starts a new one. The history still has the times that a clock has hidden.
+    private static BackupMark markOfNewOwner(BackupMark former, int featureLevel) {
+        BackupMark.Builder mark = BackupMark.newBuilder().setVersion(former.getVersion() + 1);
+        if (featureLevel >= FeatureLevel.KEPT_SETBACKS) {
+            mark.addAllSetbacks(former.getSetbacksList());
+        }
+        return mark.build();
     }
 
     private @Nullable Refusal arrive(EntryBatch batch, Keyspace before, ResidenceStep step) {

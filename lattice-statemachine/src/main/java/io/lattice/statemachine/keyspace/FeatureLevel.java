@@ -25,11 +25,14 @@ public final class FeatureLevel {
     /// cluster.
     public static final int IDENTITIES = 4;
 
+    /// The level from which the step that gives data to a new owner keeps the clock's setbacks.
+    public static final int KEPT_SETBACKS = 5;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return IDENTITIES;
+        return KEPT_SETBACKS;
     }
 }
