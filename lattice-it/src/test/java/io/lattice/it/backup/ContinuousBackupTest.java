@@ -5,6 +5,8 @@ import static io.lattice.it.backup.BackedUpNode.lattice;
 import static io.lattice.it.backup.BackedUpNode.restoreTo;
 import static io.lattice.it.backup.BackedUpNode.start;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
@@ -22,6 +24,9 @@ import io.lattice.it.manifest.ControlPlane;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.objects.Location;
+import io.lattice.server.backup.objects.S3Options;
+import io.lattice.server.backup.restore.Archive;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -32,6 +37,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -234,6 +240,58 @@ class ContinuousBackupTest {
                 .contains("tenant acme was erased at", "keeps its data at revision 3");
         // The catalog does not wait for the interval.
         node.awaitSaved("_catalog");
+    }
+
+    @Test
+    @Tag("faults")
+    void aRestoreKnowsTheTenantsThatHadLeftAndTheDefaultTenant() throws IOException {
+        Path folder = CLUSTERS.directory("left-backup");
+        BackedUpNode node =
+                start(
+                        CLUSTERS,
+                        "left",
+                        "[tenants]\ndefault_tenant = \"main\"\n"
+                                + BackedUpNode.sections(folder, ""));
+        node.put("acme", "k", "private");
+        node.awaitSaved("acme");
+        node.put("main", "k", "shared");
+        Path config = node.cluster().node(0).config();
+        String original = Files.readString(config);
+        node.cluster().killAll();
+        Files.writeString(config, original.replace("tenant.acme", "tenant.other"));
+        node.cluster().startAll();
+        Archive archive =
+                new Archive(
+                        new Location.Folder(folder),
+                        new Location.Folder(folder).open(S3Options.NONE, Map.of()),
+                        folder.getParent());
+        Await.until(
+                "the backup names the tenant that has left",
+                LIMIT,
+                () -> assertDoesNotThrow(archive::names).getNamesCount() == 1);
+
+        Files.writeString(config, original.replace("[\"acme\"]", "[\"newcomer\"]"));
+        restoreAll(node.cluster(), folder);
+
+        assertThatThrownBy(() -> node.get("acme", "k")).hasMessageContaining("UNAVAILABLE");
+        node.run("tenant", "create", "acme", "--keep-data").orThrow();
+        assertThat(node.get("acme", "k")).isEqualTo("private");
+
+        node.run("backup", "now", "--take-over").orThrow();
+        Path file = CLUSTERS.directory("left.db");
+        BackedUpNode.lattice(
+                        "backup", "restore", "--from", folder, "--tenant=main", "--output", file)
+                .orThrow();
+        assertThat(
+                        BackedUpNode.lattice(
+                                        "snapshot",
+                                        "restore",
+                                        file,
+                                        "--data-dir",
+                                        CLUSTERS.directory("left-data"))
+                                .orThrow()
+                                .out())
+                .contains("stay refused");
     }
 
     @Test

@@ -102,8 +102,8 @@ public final class RestoredCatalog {
     }
 
     /// Returns the documents that a snapshot of the default tenant carries.
-    public Map<String, String> snapshotAccess() throws IOException {
-        return SnapshotAccess.of(draft, StandaloneManifest.FIRST_TENANT);
+    public Map<String, String> snapshotAccess(String defaultTenant) throws IOException {
+        return SnapshotAccess.of(draft, defaultTenant);
     }
 
     /// Places all tenants in the first group, and forgets the other groups and their nodes.

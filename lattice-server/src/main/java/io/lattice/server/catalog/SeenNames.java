@@ -1,6 +1,7 @@
 package io.lattice.server.catalog;
 
 import io.lattice.cp.manifest.Manifest;
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.placement.FormerNames;
 import io.lattice.proto.peer.NameRecord;
 import io.lattice.proto.peer.NameRecords;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -17,6 +19,7 @@ import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,6 +30,9 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe.
 public final class SeenNames implements FormerNames {
     private static final Logger LOG = LoggerFactory.getLogger(SeenNames.class);
+
+    /// The name of the file in the data directory.
+    public static final String FILE = "NAMES";
 
     /// Beyond this number, the names that left first are forgotten, unless they have a new owner.
     private static final int GONE_MAX = 10_000;
@@ -39,6 +45,7 @@ public final class SeenNames implements FormerNames {
     private Set<String> newOwners = Set.of();
     private NameRecords saved;
     private boolean saving;
+    private String savingGroup = "";
 
     private record Key(NameRecord.Kind kind, String name, String id) {
         static Key of(NameRecord known) {
@@ -51,10 +58,34 @@ public final class SeenNames implements FormerNames {
     /// @param defaultTenant the tenant that belongs to the administrators, whatever it lists
     /// @throws IOException if the file is damaged
     public SeenNames(Path dataDirectory, String defaultTenant) throws IOException {
-        this.file = new CheckedFile<>(dataDirectory.resolve("NAMES"), NameRecords.parser());
+        this.file = fileIn(dataDirectory);
         this.defaultTenant = defaultTenant;
         this.saved = Objects.requireNonNullElse(file.read(), NameRecords.getDefaultInstance());
         saved.getNamesList().forEach(known -> names.put(Key.of(known), known));
+    }
+
+    private static CheckedFile<NameRecords> fileIn(Path dataDirectory) {
+        return new CheckedFile<>(dataDirectory.resolve(FILE), NameRecords.parser());
+    }
+
+    /// Gives a restored data directory the records of the tenants that had left.
+    public static void restore(Path dataDirectory, List<NameRecord> gone) throws IOException {
+        if (!gone.isEmpty()) {
+            fileIn(dataDirectory).write(NameRecords.newBuilder().addAllNames(gone).build());
+        }
+    }
+
+    /// Returns what the backup is to keep, or null if another node saves it. Only the leader of the first group with
+    /// tenants does, because two nodes may know different names.
+    public synchronized @Nullable NameRecords toBackUp(Set<String> ledGroups) {
+        if (!ledGroups.contains(savingGroup)) {
+            return null;
+        }
+        return NameRecords.newBuilder()
+                .addAllNames(gone(NameRecord.Kind.TENANT))
+                .setDefaultTenant(
+                        defaultTenant.equals(StandaloneManifest.FIRST_TENANT) ? "" : defaultTenant)
+                .build();
     }
 
     /// Notes a manifest's names, and returns it with [#NEW_OWNER] as the id of each new owner. It may write the file.
@@ -62,6 +93,11 @@ public final class SeenNames implements FormerNames {
         if (manifest.groups().isEmpty()) {
             return manifest;
         }
+        savingGroup =
+                manifest.tenants().values().stream()
+                        .map(Manifest.Tenant::group)
+                        .min(Comparator.naturalOrder())
+                        .orElse("");
         Set<Key> absent = new HashSet<>(names.keySet());
         Map<String, Manifest.Tenant> reused = new HashMap<>();
         for (NameRecord present : records(manifest)) {

@@ -19,7 +19,6 @@ import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.placement.AccessEdits;
 import io.lattice.gateway.placement.ClusterCatalog;
 import io.lattice.gateway.placement.ErasureRecorder;
-import io.lattice.gateway.placement.FormerNames;
 import io.lattice.gateway.placement.GroupMoves;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.peer.GreetRequest;
@@ -253,7 +252,7 @@ final class ClusterAccess implements AutoCloseable {
         return staleCopies == null ? Set.of() : staleCopies.awaitedBy(group);
     }
 
-    FormerNames formerNames() {
+    SeenNames formerNames() {
         return seenNames;
     }
 

@@ -274,7 +274,10 @@ public final class LatticeNode {
         certificates.start();
         groups.start();
         if (backup != null) {
-            backup.start(access.adminParts().directory()::hosted, manifests::confirmedDocuments);
+            backup.start(
+                    access.adminParts().directory()::hosted,
+                    manifests::confirmedDocuments,
+                    access.formerNames()::toBackUp);
         }
     }
 

@@ -261,13 +261,14 @@ final class BackupRestoreCommand implements Callable<Integer> {
     private Map<String, String> accessOf(Archive archive, String name, Progress progress)
             throws IOException {
         String catalog = StandaloneManifest.CATALOG;
-        if (!name.equals(StandaloneManifest.FIRST_TENANT)
-                || skipped.contains(catalog)
-                || archive.tenant(catalog).isForeign()) {
+        if (skipped.contains(catalog) || archive.tenant(catalog).isForeign()) {
             return Map.of();
         }
-        List<String> present = archive.tenants(null);
         try {
+            if (!name.equals(archive.names().getDefaultTenant())) {
+                return Map.of();
+            }
+            List<String> present = archive.tenants(null);
             if (TimelineRoster.lostTenants(archive.store(), present).contains(catalog)) {
                 throw new IOException(TimelineRoster.describe(List.of(catalog)));
             }
@@ -276,7 +277,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             }
             Restore newest = archive.plan(catalog, null, new RestoreTarget.Latest());
             try (ScratchCopy copy = archive.copy(newest, newest.revision(), progress)) {
-                return new RestoredCatalog(copy.view()).snapshotAccess();
+                return new RestoredCatalog(copy.view()).snapshotAccess(name);
             }
         } catch (IOException e) {
             throw new IOException(

@@ -3,8 +3,9 @@ package io.lattice.server.backup.commands;
 import com.google.common.collect.Iterables;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.TenantDocument;
+import io.lattice.proto.peer.NameRecord;
 import io.lattice.server.backup.format.ErasureMark;
-import io.lattice.server.backup.format.SavedManifest;
+import io.lattice.server.backup.format.SavedDocument;
 import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.backup.restore.Archive;
@@ -82,6 +83,7 @@ final class DirectoryRestore {
                         || (saved.contains(CATALOG) && !archive.tenant(CATALOG).isForeign());
         RestoredCatalog catalog =
                 hasCatalog ? catalog(planned == null ? null : planned.restore) : null;
+        List<NameRecord> formerOwners = formerOwners(restores);
         for (Found found : restores.values()) {
             placeWithOwner(found, catalog, planned != null);
         }
@@ -107,7 +109,7 @@ final class DirectoryRestore {
                 restore.markAsCopy();
             }
         }
-        DataDirectory.restore(directory, byGroup, catalog, bump, progress);
+        DataDirectory.restore(directory, byGroup, catalog, formerOwners, bump, progress);
         byGroup.forEach((group, placed) ->
                 placed.forEach(restore ->
                         report.add(
@@ -124,6 +126,28 @@ final class DirectoryRestore {
                     "the backup names no owner, so a restored cluster writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
         }
         return report;
+    }
+
+    /// Returns the records of the restored tenants that had left the cluster, and whose data no id protects.
+    private List<NameRecord> formerOwners(Map<String, Found> restores) throws IOException {
+        List<NameRecord> owners = new ArrayList<>();
+        if (archive.selection().formerOwner()) {
+            return owners;
+        }
+        try {
+            for (NameRecord gone : archive.names().getNamesList()) {
+                Found found = restores.get(gone.getName());
+                if (found != null && found.restore.tenantId().isEmpty()) {
+                    owners.add(gone);
+                }
+            }
+            return owners;
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage()
+                            + ". Add --former-owner to give each tenant's data to whoever has its name now",
+                    e);
+        }
     }
 
     private void requireSkipped(List<String> lost) throws IOException {
@@ -156,7 +180,8 @@ final class DirectoryRestore {
                                 + String.join(", ", absent));
             }
         }
-        if (!hasCatalog && SavedManifest.list(archive.store()).isEmpty()) {
+        if (!hasCatalog
+                && SavedDocument.list(archive.store(), SavedDocument.Kind.MANIFEST).isEmpty()) {
             for (Found found : restores) {
                 if (!found.restore.tenantId().isEmpty()) {
                     progress.warn(

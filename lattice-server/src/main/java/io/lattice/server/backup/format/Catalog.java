@@ -36,7 +36,7 @@ public final class Catalog {
     private static List<String> tenantFolders(ObjectStore store) throws IOException {
         List<String> folders = folders(store, "");
         folders.remove(Owners.FOLDER);
-        folders.remove(SavedManifest.FOLDER);
+        folders.remove(SavedDocument.FOLDER);
         // The root of a volume has this folder, which only root may read.
         folders.remove("lost+found");
         return folders;

@@ -1,9 +1,11 @@
 package io.lattice.server.backup.restore;
 
+import com.google.protobuf.util.JsonFormat;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.proto.peer.NameRecords;
 import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.Owners;
-import io.lattice.server.backup.format.SavedManifest;
+import io.lattice.server.backup.format.SavedDocument;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -107,15 +110,34 @@ public final class Archive implements Closeable {
     /// Returns the file of the control plane's newest manifest.
     public String manifest() throws IOException {
         requireOneOwner();
-        Set<String> displaced = selection.displaced(owners());
-        for (SavedManifest copy : SavedManifest.list(store).reversed()) {
-            if (!displaced.contains(copy.life())) {
-                return copy.read(store);
-            }
+        String file = newest(SavedDocument.Kind.MANIFEST);
+        if (file != null) {
+            return file;
         }
         throw new IOException(
                 "--from: found no manifest at %s; allowed the backup of a cluster with a control plane"
                         .formatted(location));
+    }
+
+    /// Returns the tenants without an id that have left the cluster, and the name of its default tenant.
+    public NameRecords names() throws IOException {
+        NameRecords.Builder names = NameRecords.newBuilder();
+        JsonFormat.parser()
+                .ignoringUnknownFields()
+                .merge(Objects.requireNonNullElse(newest(SavedDocument.Kind.NAMES), "{}"), names);
+        if (names.getDefaultTenant().isEmpty()) {
+            names.setDefaultTenant(StandaloneManifest.FIRST_TENANT);
+        }
+        return names.build();
+    }
+
+    private @Nullable String newest(SavedDocument.Kind kind) throws IOException {
+        for (SavedDocument copy : SavedDocument.list(store, kind).reversed()) {
+            if (!selection.displaced(owners()).contains(copy.life())) {
+                return copy.read(store);
+            }
+        }
+        return null;
     }
 
     private void requireSkippedTimelines() throws IOException {

@@ -1,8 +1,10 @@
 package io.lattice.server.backup.restore;
 
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.proto.peer.NameRecord;
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.catalog.RestoredCatalog;
+import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.terminal.Progress;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
@@ -48,18 +50,22 @@ public final class DataDirectory {
     private static boolean isLeftOver(Path directory, Path entry) {
         return entry.endsWith(STAGING)
                 || (Files.exists(directory.resolve(STAGING))
-                        && String.valueOf(entry.getFileName()).startsWith(RestoredState.FOLDER));
+                        && (entry.endsWith(SeenNames.FILE)
+                                || String.valueOf(entry.getFileName())
+                                        .startsWith(RestoredState.FOLDER)));
     }
 
     /// Restores the tenants. After a failure, the directory is as it was.
     ///
     /// @param groups the tenants of each Raft group
     /// @param catalog the edits of the catalog, or null if no group has it
+    /// @param formerOwners the restored tenants that had left the cluster
     /// @param bump the amount by which to raise each tenant's revision
     public static void restore(
             Path directory,
             Map<String, List<Restore>> groups,
             @Nullable RestoredCatalog catalog,
+            List<NameRecord> formerOwners,
             long bump,
             Progress progress)
             throws IOException {
@@ -82,6 +88,7 @@ public final class DataDirectory {
                                 database ->
                                         build(database, group.getValue(), catalog, bump, progress));
             }
+            SeenNames.restore(staging, formerOwners);
         } catch (IOException | RuntimeException e) {
             FileTrees.delete(existed ? staging : directory);
             FileFailures.throwIfFull(e, "--data-dir", directory);

@@ -3,6 +3,7 @@ package io.lattice.server.backup.shipping;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.gateway.placement.ErasureRecorder;
+import io.lattice.proto.peer.NameRecords;
 import io.lattice.raft.ClusterLife;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
@@ -19,7 +20,9 @@ import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,10 +84,15 @@ public final class BackupShipper implements AutoCloseable {
     /// Starts the threads.
     ///
     /// @param manifests returns the control plane's manifest, or null if none is confirmed
+    /// @param names returns the names that the leader of some groups is to save, or null
     public void start(
-            Supplier<List<HostedTenant>> hosted, Supplier<@Nullable ManifestDocuments> manifests) {
+            Supplier<List<HostedTenant>> hosted,
+            Supplier<@Nullable ManifestDocuments> manifests,
+            Function<Set<String>, @Nullable NameRecords> names) {
         tenants = hosted;
-        ManifestShipper manifest = new ManifestShipper(shipping, manifests);
+        ClusterDocuments documents = new ClusterDocuments(shipping);
+        Workers.Work saveDocuments =
+                () -> documents.offer(manifests.get(), names.apply(ledGroups()));
         CoverageReporter coverage = new CoverageReporter(shipping);
         threads =
                 List.of(
@@ -93,8 +101,8 @@ public final class BackupShipper implements AutoCloseable {
                                 .name("lattice-backup-owner")
                                 .unstarted(() -> repeatAsLeader(shipping.ownership()::poll)),
                         Thread.ofVirtual()
-                                .name("lattice-backup-manifest")
-                                .unstarted(() -> repeatAsLeader(manifest::poll)),
+                                .name("lattice-backup-documents")
+                                .unstarted(() -> repeatAsLeader(saveDocuments)),
                         Thread.ofVirtual()
                                 .name("lattice-backup-coverage")
                                 .unstarted(() -> repeatAsLeader(() -> coverage.report(led()))));
@@ -108,6 +116,10 @@ public final class BackupShipper implements AutoCloseable {
                                 && tenant.group().has(FeatureLevel.BACKUPS)
                                 && tenant.state().isServing())
                 .toList();
+    }
+
+    private Set<String> ledGroups() {
+        return led().stream().map(tenant -> tenant.tenant().group()).collect(Collectors.toSet());
     }
 
     private void ship() {

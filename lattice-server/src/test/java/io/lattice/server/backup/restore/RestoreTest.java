@@ -98,7 +98,12 @@ class RestoreTest {
         Path data = root.resolve("compacted");
 
         DataDirectory.restore(
-                data, Map.of("g1", List.of(backup.plan(LATEST))), null, 0, Progress.NONE);
+                data,
+                Map.of("g1", List.of(backup.plan(LATEST))),
+                null,
+                List.of(),
+                0,
+                Progress.NONE);
 
         try (Stream<Path> files = Files.walk(data)) {
             assertThat(files.mapToLong(file -> file.toFile().length()).sum()).isLessThan(5 << 20);
@@ -320,7 +325,12 @@ class RestoreTest {
         Files.createDirectories(directory.resolve("restoring.tmp/restored.tmp/db"));
 
         DataDirectory.restore(
-                directory, Map.of("g1", List.of(backup.plan(LATEST))), null, 0, Progress.NONE);
+                directory,
+                Map.of("g1", List.of(backup.plan(LATEST))),
+                null,
+                List.of(),
+                0,
+                Progress.NONE);
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
         assertThatThrownBy(() -> DataDirectory.requireUsable(directory))
                 .hasMessageContaining("found restored");
@@ -332,6 +342,7 @@ class RestoreTest {
                                 other,
                                 Map.of("g1", List.of(backup.plan(LATEST))),
                                 null,
+                                List.of(),
                                 0,
                                 Progress.NONE))
                 .hasMessageContaining("is damaged");
