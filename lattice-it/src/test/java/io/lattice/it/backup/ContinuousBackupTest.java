@@ -270,8 +270,11 @@ class ContinuousBackupTest {
                 LIMIT,
                 () -> assertDoesNotThrow(archive::names).getNamesCount() == 1);
 
+        node.cluster().killAll();
+        node.cluster().wipe(0);
+        restoreTo(config.resolveSibling("data"), folder).orThrow();
         Files.writeString(config, original.replace("[\"acme\"]", "[\"newcomer\"]"));
-        restoreAll(node.cluster(), folder);
+        node.cluster().startAll();
 
         assertThatThrownBy(() -> node.get("acme", "k")).hasMessageContaining("UNAVAILABLE");
         node.run("tenant", "create", "acme", "--keep-data").orThrow();
