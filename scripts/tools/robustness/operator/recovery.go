@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -118,11 +119,14 @@ func (o *Operator) goBack(kind string, t *tenant, bringBack func() error) error 
 	if err := inOrder(append(missed, o.serve, o.change, o.serve, o.save)...); err != nil {
 		return err
 	}
+	onlyAccess := !slices.ContainsFunc(o.steps[begin:], func(step Step) bool {
+		return !slices.Contains([]string{"revoke", "close", "kill"}, step.Kind)
+	})
 	o.note(kind, "%s by %d steps", group, len(o.steps)-begin)
 	o.rewind(group, then)
 	err := inOrder(func() error { return site.Lose(o.groups[group]...) }, bringBack)
 	if err == nil && group == first {
-		err = o.rebuildCatalog()
+		err = o.rebuildCatalog(onlyAccess)
 	}
 	if err != nil {
 		return err
@@ -131,13 +135,32 @@ func (o *Operator) goBack(kind string, t *tenant, bringBack func() error) error 
 }
 
 // rebuildCatalog waits until the first group knows of the second group's newer catalog, and takes that.
-func (o *Operator) rebuildCatalog() error {
-	source := o.groups[second][0].Name
+// A restore keeps later changes of access. If there were no others, the second group may simply follow.
+func (o *Operator) rebuildCatalog(onlyAccess bool) error {
+	source, follows := o.groups[second][0].Name, false
+	err := o.site.Await(func(ctx context.Context) error {
+		if follows = onlyAccess && haveOneLife(o.founder(), o.groups[second][0]); follows {
+			return nil
+		}
+		return o.founder().Admin(ctx, "catalog/rebuild", site.Fields{"from_node": source}, nil)
+	})
+	if err != nil {
+		return err
+	}
+	if follows {
+		return o.confirm()
+	}
 	return inOrder(
-		func() error { return o.founder().AwaitAdmin("catalog/rebuild", site.Fields{"from_node": source}, nil) },
 		func() error { return o.checkPrivacy(o.founder(), o.groups[second][0]) },
 		func() error { return o.site.Run(o.founder(), "catalog", "rebuild", "--from-node", source, "--yes") },
 		o.confirm)
+}
+
+// haveOneLife says whether two nodes have recorded the same life of the cluster.
+func haveOneLife(one, other *site.Node) bool {
+	life, err := os.ReadFile(filepath.Join(one.Disk(), "data", "LIFE"))
+	otherLife, otherErr := os.ReadFile(filepath.Join(other.Disk(), "data", "LIFE"))
+	return err == nil && otherErr == nil && slices.Equal(life, otherLife)
 }
 
 // repair follows the advice for each tenant, and erases the data of erased names that has come back.
