@@ -13,9 +13,11 @@ import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.ratis.RaftView;
+import io.lattice.statemachine.raft.CommittedConfiguration;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogExtent;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -60,11 +62,9 @@ final class GroupLog {
         NodeSettings settings = host.settings().node();
         this.folders = new RaftFolders(settings.walDirectory(), group.id());
         folders.discardHalfMade(host.identity().founders().isLogMade(group.id()));
-        this.found =
-                LogRepair.run(
-                        folders.log(),
-                        LatticeStateMachine.checkpointIndex(
-                                group.storeDirectory(settings.dataDirectory())));
+        Path store = group.storeDirectory(settings.dataDirectory());
+        new CommittedConfiguration(folders.log()).takeReceived(store);
+        this.found = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store));
         this.present = folders.hasLog();
         this.known = new KnownIndex(folders.log());
         UnsyncedMark mark = UnsyncedMark.open(folders.log(), settings.boot());

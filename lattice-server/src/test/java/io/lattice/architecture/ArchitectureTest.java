@@ -95,6 +95,7 @@ class ArchitectureTest {
                     "ResponseWriter",
                     "RoutedCall",
                     "SignatureSchemes",
+                    "SnapshotInstallation",
                     "StreamThread",
                     "UnaryCalls",
                     "UnaryMethods",

@@ -2,6 +2,7 @@ package io.lattice.raft.ratis;
 
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -10,9 +11,9 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
 
@@ -20,7 +21,7 @@ import org.apache.ratis.util.ProtoUtils;
 /// acknowledge exactly what this node has stored. Stored means fsynced, except in the `ASYNC`
 /// durability mode, in which the fsync may follow later. A response must not claim more, because
 /// the leader counts it towards a quorum. It must not claim less, because the leader may be waiting
-/// for just that acknowledgement. Two cases need correction:
+/// for just that acknowledgement. Three cases need correction:
 ///
 /// - While this node is appending entries, Ratis may vote for a candidate that lacks them
 ///   ([VotesGiven]). If a vote request overlapped the append, this node therefore acknowledges the
@@ -32,6 +33,8 @@ import org.apache.ratis.util.ProtoUtils;
 ///   heartbeat's previous log index. This is skipped while entries are being appended: they may
 ///   replace other entries, and for a while Ratis' flush index still counts the replaced ones as
 ///   being on disk.
+/// - Ratis discards the configurations from a request's first entry on, even if the log keeps those
+///   entries and later ones. A request that adds nothing is therefore passed on as a heartbeat.
 ///
 /// Thread-safe.
 final class Confirmations {
@@ -66,6 +69,10 @@ final class Confirmations {
         if (request.getEntriesCount() == 0) {
             return heartbeat(request);
         }
+        RaftLog log = server.getDivision(groupOf(request)).getRaftLog();
+        if (isDuplicate(request, log)) {
+            return confirmDuplicate(request, log);
+        }
         long before = votes.mark();
         CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request);
         if (votes.isUnchangedSince(before)) {
@@ -76,6 +83,44 @@ final class Confirmations {
                 task -> Thread.ofVirtual().name("append-to-follow").start(task));
     }
 
+    private static RaftGroupId groupOf(AppendEntriesRequestProto request) {
+        return ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
+    }
+
+    private static AppendEntriesRequestProto heartbeatAfter(AppendEntriesRequestProto request) {
+        return request.toBuilder()
+                .clearEntries()
+                .setPreviousLog(TermIndex.valueOf(request.getEntriesList().getLast()).toProto())
+                .build();
+    }
+
+    /// Returns whether the log has all entries of a request. Ratis itself refuses a request that repeats a committed entry.
+    private static boolean isDuplicate(AppendEntriesRequestProto request, RaftLog log) {
+        LogEntryProto last = request.getEntriesList().getLast();
+        return last.getIndex() < log.getNextIndex()
+                && request.getEntries(0).getIndex() > log.getLastCommittedIndex()
+                && log.contains(TermIndex.valueOf(last));
+    }
+
+    private CompletableFuture<AppendEntriesReplyProto> confirmDuplicate(
+            AppendEntriesRequestProto request, RaftLog log) throws IOException {
+        long last = request.getEntriesList().getLast().getIndex();
+        return server.appendEntriesAsync(heartbeatAfter(request))
+                .thenApply(checked -> {
+                    AppendEntriesReplyProto.Builder reply =
+                            checked.toBuilder().setIsHearbeat(false);
+                    if (checked.getResult() != AppendResult.SUCCESS) {
+                        return reply.build();
+                    }
+                    // A former leader may still be writing its own entries.
+                    if (log.getFlushIndex() < last) {
+                        throw new CompletionException(
+                                new IOException("entry " + last + " is not stored yet"));
+                    }
+                    return reply.setMatchIndex(last).setNextIndex(last + 1).build();
+                });
+    }
+
     private CompletableFuture<AppendEntriesReplyProto> heartbeat(AppendEntriesRequestProto request)
             throws IOException {
         CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request);
@@ -83,7 +128,7 @@ final class Confirmations {
             return reply;
         }
         long previous = request.getPreviousLog().getIndex();
-        RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
+        RaftGroupId group = groupOf(request);
         RaftLog log = server.getDivision(group).getRaftLog();
         return reply.thenApply(done ->
                 done.getResult() == AppendResult.SUCCESS
@@ -100,17 +145,8 @@ final class Confirmations {
         if (done.getResult() != AppendResult.SUCCESS) {
             return CompletableFuture.completedFuture(done);
         }
-        LogEntryProto last = request.getEntries(request.getEntriesCount() - 1);
-        AppendEntriesRequestProto heartbeat =
-                request.toBuilder()
-                        .clearEntries()
-                        .setPreviousLog(
-                                TermIndexProto.newBuilder()
-                                        .setTerm(last.getTerm())
-                                        .setIndex(last.getIndex()))
-                        .build();
         try {
-            return server.appendEntriesAsync(heartbeat)
+            return server.appendEntriesAsync(heartbeatAfter(request))
                     .thenApply(again ->
                             again.getResult() == AppendResult.SUCCESS
                                     ? done

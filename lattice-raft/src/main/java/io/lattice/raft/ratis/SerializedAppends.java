@@ -1,10 +1,12 @@
 package io.lattice.raft.ratis;
 
 import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -14,6 +16,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -25,6 +28,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.SnapshotInstallation;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -44,8 +48,8 @@ import org.jspecify.annotations.Nullable;
 ///   the request up to its own last index (`ServerImplUtils.NavigableIndices`, Ratis 3.3.0). That
 ///   feature is turned off.
 ///
-/// Snapshot chunks wait until the previous snapshot is installed. Ratis would forget a snapshot
-/// that arrives completely before then.
+/// Snapshot chunks wait until the previous snapshot is installed. The last chunk takes a turn like an
+/// append, because it changes the log.
 ///
 /// A request that changes this node's role or term is handled on its own thread. Inside Ratis it
 /// waits for an fsync and for the end of any election that this node is running, and that election
@@ -151,20 +155,63 @@ final class SerializedAppends {
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request)
             throws IOException {
         RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
-        long since = System.nanoTime();
-        while (installing.test(group)) {
-            if (System.nanoTime() - since > SNAPSHOT_PATIENCE.toNanos()) {
-                throw new IOException(
-                        "the former snapshot of %s isn't in force after %s"
-                                .formatted(group, SNAPSHOT_PATIENCE));
-            }
-            LockSupport.parkNanos(SNAPSHOT_LOOK_NANOS);
-        }
+        await(() -> !installing.test(group), "the former snapshot of " + group + " isn't in force");
         if (!request.hasSnapshotChunk()) {
             return server.installSnapshot(request);
         }
         var machine = (LatticeStateMachine) server.getDivision(group).getStateMachine();
-        return machine.snapshotReceiver().receive(request, server::installSnapshot);
+        return machine.snapshotReceiver()
+                .receive(
+                        request,
+                        checked ->
+                                checked.getSnapshotChunk().getDone()
+                                        ? complete(group, checked)
+                                        : server.installSnapshot(checked));
+    }
+
+    private InstallSnapshotReplyProto complete(
+            RaftGroupId group, InstallSnapshotRequestProto request) throws IOException {
+        RaftServer.Division division = server.getDivision(group);
+        Path logFolder = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+        Turns turns = new Turns();
+        await(() -> begin(group, turns), "the appends to " + group + " have not ended");
+        try {
+            return SnapshotInstallation.complete(
+                    division, request, () -> FileTrees.sync(logFolder));
+        } finally {
+            next(group, turns);
+        }
+    }
+
+    /// Takes the turn of an idle group, and returns whether it was idle.
+    private boolean begin(RaftGroupId group, Turns begun) {
+        synchronized (busy) {
+            if (current(group) != null) {
+                return false;
+            }
+            busy.put(group, begun);
+            return true;
+        }
+    }
+
+    /// Returns a group's queue, or null if the group is idle. The caller holds the lock, and replaces a forgotten queue.
+    private @Nullable Turns current(RaftGroupId group) {
+        Turns turns = busy.get(group);
+        if (turns != null && isForgotten(turns)) {
+            fail(turns);
+            return null;
+        }
+        return turns;
+    }
+
+    private static void await(BooleanSupplier condition, String failure) throws IOException {
+        long since = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - since > SNAPSHOT_PATIENCE.toNanos()) {
+                throw new IOException(failure + " after " + SNAPSHOT_PATIENCE);
+            }
+            LockSupport.parkNanos(SNAPSHOT_LOOK_NANOS);
+        }
     }
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
@@ -180,11 +227,7 @@ final class SerializedAppends {
         }
         Turns begun;
         synchronized (busy) {
-            Turns turns = busy.get(group);
-            if (turns != null && isForgotten(turns)) {
-                fail(turns);
-                turns = null;
-            }
+            Turns turns = current(group);
             if (turns != null) {
                 if (turns.isFull()) {
                     return CompletableFuture.failedFuture(

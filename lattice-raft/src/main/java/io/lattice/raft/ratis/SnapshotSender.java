@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.raft.FollowerHold;
+import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.SnapshotWire;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
 import java.io.IOException;
@@ -26,13 +27,9 @@ import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.LogProtoUtils;
-import org.apache.ratis.server.raftlog.segmented.LogReader;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -208,8 +205,6 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
                 .setTermIndex(last.toProto());
     }
 
-    /// The follower writes the configuration to its disk each time, so only the first and the last
-    /// request carry it.
     private InstallSnapshotRequestProto.Builder request(SnapshotChunkProto.Builder chunk)
             throws IOException {
         RaftServer.Division server = appender.getServer();
@@ -220,27 +215,12 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
                                         server.getMemberId(), appender.getFollowerId()))
                         .setLeaderTerm(term)
                         .setSnapshotChunk(chunk);
-        if (sent == 0 || chunk.getDone()) {
-            request.setLastRaftConfigurationLogEntryProto(configuration(server));
+        if (chunk.getDone()) {
+            var machine = (LatticeStateMachine) server.getStateMachine();
+            request.setLastRaftConfigurationLogEntryProto(
+                    machine.configuration().forSnapshot(server.getRaftLog(), last.getIndex()));
         }
         return request;
-    }
-
-    /// Returns the configuration that goes with the snapshot. Its index is never beyond the
-    /// snapshot's: the follower would drop it at the next append, and go by an outdated one with an
-    /// up-to-date log.
-    private LogEntryProto configuration(RaftServer.Division server) throws IOException {
-        RaftConfiguration members = server.getRaftConf();
-        long index = Math.min(members.getLogEntryIndex(), last.getIndex());
-        // Ratis refuses two different configurations with one index.
-        if (index < members.getLogEntryIndex() && index >= server.getRaftLog().getStartIndex()) {
-            for (LogEntryProto entry : LogReader.read(server.getRaftLog(), index, 1, 1)) {
-                if (entry.hasConfigurationEntry()) {
-                    return entry;
-                }
-            }
-        }
-        return LogProtoUtils.toLogEntryProto(members, null, index);
     }
 
     private void sendRequest(InstallSnapshotRequestProto.Builder request) throws IOException {

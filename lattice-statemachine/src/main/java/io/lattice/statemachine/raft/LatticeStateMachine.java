@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -64,6 +65,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private static final CompletableFuture<Message> APPLIED =
             CompletableFuture.completedFuture(Message.EMPTY);
 
+    private final Path dataDirectory;
     private final CheckpointStorage storage;
     private final StoreOptions storeOptions;
     private final SweepLimits sweepLimits;
@@ -81,10 +83,6 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     private volatile boolean closing;
     private volatile boolean installing;
-
-    /// The apply thread, from when it has opened a snapshot until it resumes applying; otherwise
-    /// null.
-    private volatile @Nullable Thread settling;
 
     /// Null before [#initialize], and if the file cannot be mapped.
     private volatile @Nullable CommitMark committed;
@@ -115,6 +113,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
             LogBounds bounds,
             LogExtent log,
             ApplyListener listener) {
+        this.dataDirectory = dataDirectory;
         this.storage = new CheckpointStorage(dataDirectory);
         this.storeOptions = storeOptions;
         this.sweepLimits = sweepLimits;
@@ -302,6 +301,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         // A checkpoint that is being made reads the database that is about to be closed.
         checkpointer.hold();
         try (Activity.Run run = Activity.SNAPSHOT_INSTALL.begin()) {
+            configuration().takeReceived(dataDirectory);
             StateStore old = store;
             if (old != null) {
                 lastKeyspaces = old.keyspaces();
@@ -322,25 +322,33 @@ public final class LatticeStateMachine extends BaseStateMachine {
         noteCommitted(position);
         LOG.info("installed the snapshot at {}", position);
         listener.snapshotInstalled(position);
-        settling = Thread.currentThread();
+
         installing = false;
     }
 
-    /// Returns whether a completely received snapshot is still being installed. The next snapshot
-    /// must not complete during that time. If it completes while the apply thread is finishing the
-    /// previous one, Ratis forgets it and stops applying entries (`StateMachineUpdater.reload`,
-    /// Ratis 3.3.0).
+    /// Returns whether a completely received snapshot is still being installed.
     public boolean isInstalling() {
-        if (installing) {
-            return true;
+        return installing;
+    }
+
+    /// Returns the configuration that goes with this member's checkpoints. Valid after [#initialize].
+    public CommittedConfiguration configuration() {
+        return new CommittedConfiguration(Objects.requireNonNull(segments));
+    }
+
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto changed) {
+        try {
+            configuration()
+                    .store(
+                            LogEntryProto.newBuilder()
+                                    .setTerm(term)
+                                    .setIndex(index)
+                                    .setConfigurationEntry(changed)
+                                    .build());
+        } catch (IOException e) {
+            listener.failed("the group's members can't be stored", e);
         }
-        Thread updater = settling;
-        // The thread has finished the installation once it waits for entries or applies one.
-        if (updater == null || updater.getState() == Thread.State.TIMED_WAITING) {
-            settling = null;
-            return false;
-        }
-        return true;
     }
 
     private StateStore openDatabase() {
@@ -406,7 +414,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
-        settling = null;
+
         try {
             LogEntryProto entry = transaction.getLogEntry();
             LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
@@ -436,7 +444,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
-        settling = null;
+
         LogPosition position = new LogPosition(term, index);
         noteCommitted(position);
         try {

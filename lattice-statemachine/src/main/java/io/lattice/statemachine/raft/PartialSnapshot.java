@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
@@ -135,8 +136,12 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
         }
     }
 
-    /// Fsyncs the folders, to make the file names durable. The file contents are already durable.
-    void sync() throws IOException {
+    /// Adds the snapshot's configuration, and fsyncs the folders. The other files are already durable.
+    void complete(LogEntryProto configuration) throws IOException {
+        FileTrees.sync(
+                Files.write(
+                        folder.resolve(CommittedConfiguration.RECEIVED),
+                        configuration.toByteArray()));
         FileTrees.sync(files());
         FileTrees.sync(folder);
     }

@@ -11,6 +11,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// the chunks that the leader sends, and lets Ratis install the snapshot once it is complete and
 /// fsynced.
 ///
-/// Each request is also passed to Ratis, without its data, so Ratis still decides whether the
+/// Each request is also passed to Ratis, without its data and its configuration. Ratis decides whether the
 /// sender is the leader and whether the snapshot is needed. Ratis' own receiver is not used for the
 /// data for two reasons. It writes and fsyncs under the server's lock, which blocks heartbeats and
 /// their event loop. It also restarts the transfer from scratch after every failure.
@@ -36,7 +37,8 @@ public final class SnapshotReceiver {
     private int nextRequest;
     private Activity.@Nullable Run transfer;
 
-    /// Passes an `installSnapshot` request to Ratis' own handler.
+    /// Passes an `installSnapshot` request to Ratis. Only the request that completes a snapshot has a configuration,
+    /// which must be adopted only if the snapshot is installed.
     @FunctionalInterface
     public interface Installer {
         InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request)
@@ -108,11 +110,16 @@ public final class SnapshotReceiver {
             if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
                 PartialSnapshot target = store(request);
                 if (chunk.getDone()) {
+                    LogEntryProto configuration = configurationOf(request);
                     try (Activity.Run run = Activity.SNAPSHOT_SYNC.begin()) {
-                        target.sync();
+                        target.complete(configuration);
                         run.succeed();
                     }
-                    reply = ratis.installSnapshot(withoutData(request, true));
+                    reply =
+                            ratis.installSnapshot(
+                                    withoutData(request, true).toBuilder()
+                                            .setLastRaftConfigurationLogEntryProto(configuration)
+                                            .build());
                     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
                         endTransfer(true);
                         // Ratis has moved the folder away.
@@ -132,12 +139,26 @@ public final class SnapshotReceiver {
         }
     }
 
+    /// Returns a snapshot's configuration under the snapshot's index. It thus overrides all entries that the snapshot
+    /// replaces, and no later append discards it.
+    private static LogEntryProto configurationOf(InstallSnapshotRequestProto request)
+            throws IOException {
+        LogEntryProto sent = request.getLastRaftConfigurationLogEntryProto();
+        if (!sent.hasConfigurationEntry()) {
+            throw new IOException("the last request of a snapshot has no configuration");
+        }
+        return sent.toBuilder()
+                .setIndex(request.getSnapshotChunk().getTermIndex().getIndex())
+                .build();
+    }
+
     /// Strips a request of its data, and presents it to Ratis as the first request of a transfer
     /// into the partial snapshot's folder.
     private static InstallSnapshotRequestProto withoutData(
             InstallSnapshotRequestProto request, boolean done) {
         return request.toBuilder()
                 .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+                .clearLastRaftConfigurationLogEntryProto()
                 .setSnapshotChunk(
                         request.getSnapshotChunk().toBuilder()
                                 .setRequestId(source(request))

@@ -59,6 +59,10 @@ class SnapshotReceiverTest {
 
         private InstallSnapshotRequestProto.Builder request() {
             InstallSnapshotRequestProto.Builder request = InstallSnapshotRequestProto.newBuilder();
+            request.getLastRaftConfigurationLogEntryProtoBuilder()
+                    .getConfigurationEntryBuilder()
+                    .addPeersBuilder()
+                    .setAddress(leader);
             request.getServerRequestBuilder().setRequestorId(ByteString.copyFromUtf8(leader));
             request.getSnapshotChunkBuilder()
                     .setRequestId(id)
