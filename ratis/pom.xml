@@ -132,6 +132,8 @@
                 <sequential unless:set="done">
                   <echo message="renaming the libraries that Ratis ${ratis.version} uses"/>
                   <delete dir="${classes}"/>
+                  <!-- The compiler would delete the classes that it made before, even if they are Ratis' own again. -->
+                  <delete dir="${project.build.directory}/maven-status"/>
                   <zip destfile="${ratis.jars}/all.jar" duplicate="preserve" update="false">
                     <zipgroupfileset dir="${ratis.jars}/${ratis.version}" includes="*.jar"/>
                   </zip>
@@ -156,7 +158,8 @@
                       <exclude name="org/apache/ratis/server/impl/Candidacy.class"/>
                       <exclude name="org/apache/ratis/server/impl/TransactionManager.class"/>
                       <exclude name="org/apache/ratis/server/impl/VoteContext*.class"/>
-                      <exclude name="org/apache/ratis/server/raftlog/segmented/CacheInvalidationPolicy*.class"/>
+                      <exclude name="org/apache/ratis/server/raftlog/segmented/LogSegment.class"/>
+                      <exclude name="org/apache/ratis/server/raftlog/segmented/LogSegment$*.class"/>
                       <exclude name="org/apache/ratis/server/raftlog/segmented/SegmentedRaftLogOutputStream*.class"/>
                       <exclude name="org/apache/ratis/util/AwaitForSignal.class"/>
                       <exclude name="org/apache/ratis/util/JmxRegister.class"/>

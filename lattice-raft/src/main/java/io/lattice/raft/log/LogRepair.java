@@ -3,6 +3,8 @@ package io.lattice.raft.log;
 import io.lattice.statemachine.raft.LogExtent;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +33,7 @@ import org.slf4j.LoggerFactory;
 ///   still returns the data but marks its pages as clean, so another fsync would do nothing.
 public final class LogRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
+    private static final int COPY_BYTES = 64 << 10;
     private static final String OPEN = "log_inprogress_";
     private static final Pattern SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)|" + OPEN + "(\\d+)");
 
@@ -92,11 +95,23 @@ public final class LogRepair {
         return extent;
     }
 
-    /// Replaces a segment by a synced copy. `Files.copy` might share the blocks that were never
-    /// written.
+    /// Replaces a segment by a synced copy. `Files.copy` and `transferTo` might share the blocks that
+    /// were never written.
     private static void rewrite(Path segment) throws IOException {
-        FileTrees.replace(
-                segment, Files.readAllBytes(segment), segment.resolveSibling("segment.tmp"));
+        Path scratch = segment.resolveSibling("segment.tmp");
+        try {
+            try (InputStream in = Files.newInputStream(segment);
+                    OutputStream out = Files.newOutputStream(scratch)) {
+                byte[] buffer = new byte[COPY_BYTES];
+                for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                    out.write(buffer, 0, count);
+                }
+            }
+            FileTrees.sync(scratch);
+            FileTrees.moveOver(scratch, segment);
+        } finally {
+            Files.deleteIfExists(scratch);
+        }
     }
 
     /// Lists the segments in log order. If two start at the same index, the open one comes last.
@@ -166,11 +181,13 @@ public final class LogRepair {
 
     /// Cuts off what was never synced; returns how many whole records there are.
     private static long cutTornTail(Path segment, long first, long known) throws IOException {
-        byte[] bytes = Files.readAllBytes(segment);
-        if (bytes.length < SegmentScan.HEADER_BYTES) {
-            return 0;
+        SegmentScan scan;
+        try (SegmentBytes bytes = new SegmentBytes(segment)) {
+            if (bytes.length() < SegmentScan.HEADER_BYTES) {
+                return 0;
+            }
+            scan = SegmentScan.of(segment, bytes, first, known);
         }
-        SegmentScan scan = SegmentScan.of(segment, bytes, first, known);
         if (scan.torn()) {
             LOG.warn("{}: cutting off an incomplete write at byte {}", segment, scan.end());
             try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {

@@ -1,8 +1,8 @@
 package io.lattice.raft.log;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
 
 /// The result of scanning an open segment of Ratis' log after a crash. The scan finds the end of
 /// the valid records, and distinguishes a torn write from corruption.
@@ -36,10 +36,11 @@ record SegmentScan(long records, int end, boolean torn) {
     /// @param first the index of the segment's first entry
     /// @param known the index up to which entries are known to have been fsynced
     /// @throws DirectoryException if the segment is damaged
-    static SegmentScan of(Path segment, byte[] bytes, long first, long known) {
+    static SegmentScan of(Path segment, SegmentBytes bytes, long first, long known)
+            throws IOException {
         int position = HEADER_BYTES;
         long records = 0;
-        while (position < bytes.length && bytes[position] != 0) {
+        while (position < bytes.length() && bytes.get(position) != 0) {
             int length = recordLength(bytes, position);
             if (!verifies(bytes, position, length)) {
                 if (first + records <= known || !isTorn(bytes, position, length)) {
@@ -69,9 +70,9 @@ record SegmentScan(long records, int end, boolean torn) {
     }
 
     /// Index of the last byte that isn't padding, or less than `from`.
-    private static int lastNonZero(byte[] bytes, int from) {
-        int last = bytes.length - 1;
-        while (last >= from && bytes[last] == 0) {
+    private static int lastNonZero(SegmentBytes bytes, int from) throws IOException {
+        int last = bytes.length() - 1;
+        while (last >= from && bytes.get(last) == 0) {
             last--;
         }
         return last;
@@ -79,10 +80,10 @@ record SegmentScan(long records, int end, boolean torn) {
 
     /// Length of the record at `position` with its varint and checksum, or -1 if the varint isn't
     /// complete.
-    private static int recordLength(byte[] bytes, int position) {
+    private static int recordLength(SegmentBytes bytes, int position) throws IOException {
         int length = 0;
-        for (int i = 0; i < VARINT_BYTES_MAX && position + i < bytes.length; i++) {
-            byte b = bytes[position + i];
+        for (int i = 0; i < VARINT_BYTES_MAX && position + i < bytes.length(); i++) {
+            byte b = bytes.get(position + i);
             length |= (b & 0x7f) << (7 * i);
             if (b >= 0) {
                 long total = i + 1L + (length & 0xffff_ffffL) + CRC_BYTES;
@@ -92,26 +93,26 @@ record SegmentScan(long records, int end, boolean torn) {
         return -1;
     }
 
-    private static int checksum(byte[] bytes, int position, int recordLength) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, position, recordLength - CRC_BYTES);
-        return (int) crc.getValue();
+    private static int checksum(SegmentBytes bytes, int position, int recordLength)
+            throws IOException {
+        return bytes.checksum(position, position + recordLength - CRC_BYTES);
     }
 
-    private static boolean verifies(byte[] bytes, int position, int recordLength) {
-        if (recordLength < 0 || position + (long) recordLength > bytes.length) {
+    private static boolean verifies(SegmentBytes bytes, int position, int recordLength)
+            throws IOException {
+        if (recordLength < 0 || position + (long) recordLength > bytes.length()) {
             return false;
         }
-        int stored =
-                ByteBuffer.wrap(bytes, position + recordLength - CRC_BYTES, CRC_BYTES).getInt();
+        int stored = bytes.getInt(position + recordLength - CRC_BYTES);
         return stored == checksum(bytes, position, recordLength);
     }
 
     /// Whether the record at `position`, which doesn't verify, is one that was never synced.
-    private static boolean isTorn(byte[] bytes, int position, int recordLength) {
+    private static boolean isTorn(SegmentBytes bytes, int position, int recordLength)
+            throws IOException {
         int last = lastNonZero(bytes, position);
-        boolean endsInFile = recordLength >= 0 && position + (long) recordLength <= bytes.length;
-        int end = endsInFile ? position + recordLength : bytes.length;
+        boolean endsInFile = recordLength >= 0 && position + (long) recordLength <= bytes.length();
+        int end = endsInFile ? position + recordLength : bytes.length();
         return (stopsShort(bytes, position, recordLength, last)
                         || isSectorMissing(bytes, position, end))
                 && !isRecordWithin(bytes, position, Math.min(last, end))
@@ -119,11 +120,12 @@ record SegmentScan(long records, int end, boolean torn) {
     }
 
     /// Returns whether the record is missing from some byte on.
-    private static boolean stopsShort(byte[] bytes, int position, int recordLength, int last) {
+    private static boolean stopsShort(SegmentBytes bytes, int position, int recordLength, int last)
+            throws IOException {
         if (recordLength < 0) {
             return last - position < VARINT_BYTES_MAX;
         }
-        if (position + (long) recordLength > bytes.length) {
+        if (position + (long) recordLength > bytes.length()) {
             return true;
         }
         int crcAt = position + recordLength - CRC_BYTES;
@@ -135,7 +137,7 @@ record SegmentScan(long records, int end, boolean torn) {
                         .putInt(checksum(bytes, position, recordLength))
                         .array();
         for (int i = crcAt; i <= last; i++) {
-            if (bytes[i] != right[i - crcAt]) {
+            if (bytes.get(i) != right[i - crcAt]) {
                 return false;
             }
         }
@@ -144,11 +146,12 @@ record SegmentScan(long records, int end, boolean torn) {
 
     /// Returns whether a sector that overlaps the range from `from` to `end` holds only zeros from
     /// `from` on.
-    private static boolean isSectorMissing(byte[] bytes, int from, int end) {
+    private static boolean isSectorMissing(SegmentBytes bytes, int from, int end)
+            throws IOException {
         int sector = from - from % SECTOR_BYTES;
-        for (; sector < end && sector + SECTOR_BYTES <= bytes.length; sector += SECTOR_BYTES) {
+        for (; sector < end && sector + SECTOR_BYTES <= bytes.length(); sector += SECTOR_BYTES) {
             int at = Math.max(from, sector);
-            while (at < sector + SECTOR_BYTES && bytes[at] == 0) {
+            while (at < sector + SECTOR_BYTES && bytes.get(at) == 0) {
                 at++;
             }
             if (at == sector + SECTOR_BYTES) {
@@ -159,14 +162,14 @@ record SegmentScan(long records, int end, boolean torn) {
     }
 
     /// Returns whether flipping one bit in the length would make the record valid.
-    private static boolean isLengthFlipped(byte[] bytes, int position) {
-        int end = Math.min(position + VARINT_BYTES_MAX, bytes.length);
+    private static boolean isLengthFlipped(SegmentBytes bytes, int position) throws IOException {
+        int end = Math.min(position + VARINT_BYTES_MAX, bytes.length());
         for (int at = position; at < end; at++) {
             for (int bit = 1; bit <= 0x80; bit <<= 1) {
-                bytes[at] ^= (byte) bit;
+                bytes.flip(at, bit);
                 int length = recordLength(bytes, position);
                 boolean verified = length > 0 && verifies(bytes, position, length);
-                bytes[at] ^= (byte) bit;
+                bytes.flip(at, 0);
                 if (verified) {
                     return true;
                 }
@@ -177,11 +180,12 @@ record SegmentScan(long records, int end, boolean torn) {
 
     /// Returns whether a valid record starts inside an invalid one. With a damaged length, several
     /// valid records can appear to be one long record.
-    private static boolean isRecordWithin(byte[] bytes, int position, int end) {
+    private static boolean isRecordWithin(SegmentBytes bytes, int position, int end)
+            throws IOException {
         for (int start = position + 1; start < end; start++) {
             int length = recordLength(bytes, start);
             if (length > CRC_BYTES + 2
-                    && start + (long) length <= bytes.length
+                    && start + (long) length <= bytes.length()
                     && startsLikeAnEntry(bytes, start)
                     && verifies(bytes, start, length)) {
                 return true;
@@ -192,18 +196,18 @@ record SegmentScan(long records, int end, boolean torn) {
 
     /// An entry that follows another begins with its term and its index, fields 1 and 2. This
     /// cheap test avoids nearly all checksums, each of which may cover many megabytes.
-    private static boolean startsLikeAnEntry(byte[] bytes, int start) {
+    private static boolean startsLikeAnEntry(SegmentBytes bytes, int start) throws IOException {
         int term = afterVarint(bytes, start);
-        if (term >= bytes.length || bytes[term] != 0x08) {
+        if (term >= bytes.length() || bytes.get(term) != 0x08) {
             return false;
         }
         int index = afterVarint(bytes, term + 1);
-        return index < bytes.length && bytes[index] == 0x10;
+        return index < bytes.length() && bytes.get(index) == 0x10;
     }
 
-    private static int afterVarint(byte[] bytes, int start) {
+    private static int afterVarint(SegmentBytes bytes, int start) throws IOException {
         int last = start;
-        while (last < bytes.length && bytes[last] < 0) {
+        while (last < bytes.length() && bytes.get(last) < 0) {
             last++;
         }
         return last + 1;

@@ -84,7 +84,7 @@ public final class RatisProperties {
         RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf(WRITE_BUFFER_BYTES));
         // One entry waits while the zeros of each step are written. The default is 4 MiB.
         RaftServerConfigKeys.Log.setPreallocatedSize(p, SizeInBytes.valueOf(PREALLOCATED_BYTES));
-        // A closed segment leaves the heap as soon as it can (CacheInvalidationPolicy).
+        // A closed segment leaves the heap as soon as it can.
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 0);
         // A full log queue blocks under the server's lock, so writes are refused before it is full.
         RaftServerConfigKeys.Log.setQueueElementLimit(p, 4096);

@@ -267,6 +267,20 @@ class LogRepairTest {
     }
 
     @Test
+    void aFlippedLengthIsToldFromATornWriteInEntriesLargerThanTheBuffer() throws IOException {
+        List<LogEntryProto> entries = List.of(entry(0, 100_000), entry(1, 200_000));
+        byte[] whole = write(entries);
+        Files.write(segment, Arrays.copyOf(whole, lengthOf(entries) - 10));
+
+        LogRepair.run(folder, -1);
+        assertThat(readByRatis()).isEqualTo(entries.subList(0, 1));
+
+        whole[lengthOf(entries.subList(0, 1)) + 2] ^= 0x40;
+        Files.write(segment, whole);
+        assertThatThrownBy(() -> LogRepair.run(folder, -1)).isInstanceOf(DirectoryException.class);
+    }
+
+    @Test
     void closedSegmentsAreNeverCut() throws IOException {
         List<LogEntryProto> entries = List.of(entry(0, 40), entry(1, 50));
         byte[] whole = write(entries);

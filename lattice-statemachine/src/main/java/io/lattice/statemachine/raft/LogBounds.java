@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 ///
 /// More log is kept for a follower that is catching up ([FollowerHold]), within three limits. The
 /// held log may take twice the size of the state or [#HELD_BYTES_MIN], whichever is more. It may
-/// not take more than the free space on the log's disk. It may have one entry for each
-/// [#HEAP_BYTES_PER_HELD_ENTRY] bytes of heap, with the heap divided among the groups that the
-/// process leads. A follower that needs more gets a newer snapshot.
+/// not take more than the free space on the log's disk. It may have [#HELD_BYTES_PER_HEAP_BYTE]
+/// bytes for each byte of heap, with the heap divided among the groups that the process leads. A
+/// follower that needs more gets a newer snapshot.
 ///
 /// @param checkpointEntries the number of log entries between two checkpoints (Raft snapshots)
 /// @param retainedEntries the number of newest entries to keep, if they fit the byte limit
@@ -36,8 +36,8 @@ public record LogBounds(long checkpointEntries, long retainedEntries, IntSupplie
     static final long RETAINED_BYTES_MAX = 512L << 20;
     static final long HELD_BYTES_MIN = 1L << 30;
 
-    /// Ratis keeps a record of each entry on the heap, and these must leave most of it free.
-    static final long HEAP_BYTES_PER_HELD_ENTRY = 512;
+    /// The index of a log takes about a thousandth of the log's size, and so an eighth of the heap.
+    static final long HELD_BYTES_PER_HEAP_BYTE = 128;
 
     private static final Pattern SEGMENT = Pattern.compile("log_(?:(\\d+)-(\\d+)|inprogress_\\d+)");
 
@@ -84,14 +84,12 @@ public record LogBounds(long checkpointEntries, long retainedEntries, IntSupplie
                 beforeHeld = Math.max(beforeHeld, segment.last());
             }
         }
-        return usual >= held && mayHold(segments, lastIndex - held, heldBytes, stateBytes)
-                ? beforeHeld
-                : usual;
+        return usual >= held && mayHold(segments, heldBytes, stateBytes) ? beforeHeld : usual;
     }
 
-    private boolean mayHold(Path segments, long entries, long bytes, long stateBytes) {
+    private boolean mayHold(Path segments, long bytes, long stateBytes) {
         long heapBytes = Runtime.getRuntime().maxMemory() / Math.max(1, leaderships.getAsInt());
-        return entries <= heapBytes / HEAP_BYTES_PER_HELD_ENTRY
+        return bytes / HELD_BYTES_PER_HEAP_BYTE <= heapBytes
                 && bytes <= Math.max(HELD_BYTES_MIN, 2 * stateBytes)
                 && bytes <= segments.toFile().getUsableSpace();
     }

@@ -58,15 +58,12 @@ class LogBoundsTest {
     }
 
     @Test
-    void aHoldOfTooManyEntriesKeepsNothing() throws IOException {
-        long entriesMax = Runtime.getRuntime().maxMemory() / LogBounds.HEAP_BYTES_PER_HELD_ENTRY;
+    void aHoldWhoseIndexWouldFillItsShareOfTheHeapKeepsNothing() throws IOException {
+        int leaderships =
+                (int) (Runtime.getRuntime().maxMemory() * LogBounds.HELD_BYTES_PER_HEAP_BYTE / MIB);
 
-        assertThat(new LogBounds(1, 0, () -> 1).expendable(segments, 200 + entriesMax, 0, 200))
-                .isEqualTo(199);
-        assertThat(new LogBounds(1, 0, () -> 1).expendable(segments, 201 + entriesMax, 0, 200))
-                .isEqualTo(399);
-        assertThat(new LogBounds(1, 0, () -> 2).expendable(segments, 201 + entriesMax / 2, 0, 200))
-                .as("in a process that leads two groups")
+        assertThat(new LogBounds(1, 0, () -> 1).expendable(segments, 420, 0, 200)).isEqualTo(199);
+        assertThat(new LogBounds(1, 0, () -> leaderships).expendable(segments, 420, 0, 200))
                 .isEqualTo(399);
     }
 
