@@ -29,6 +29,7 @@ import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.AllVotersAck;
 import io.lattice.raft.write.Durability;
 import io.lattice.raft.write.Proposer;
+import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogBounds;
 import java.io.IOException;
@@ -46,6 +47,8 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// This process's member of one Raft group. It owns the member's files and components, and manages
 /// its life cycle: founding or joining the group, periodic checks, and leaving or closing. A
@@ -56,8 +59,11 @@ import org.jspecify.annotations.Nullable;
 /// group is open. Fatal errors are reported to the host, which does not resume normal operation
 /// afterwards.
 public final class GroupMember {
-    /// How often the agreed peer URLs are read. The node needs them before it can serve.
-    private static final long PEER_URLS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
+
+    /// How often the agreed peer URLs and the share of the cache are read. The node needs the URLs
+    /// before it can serve.
+    private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final RaftHost.HostContext host;
     private final RatisCalls calls;
@@ -83,7 +89,7 @@ public final class GroupMember {
     private volatile boolean answering;
 
     /// Used by the ticker only.
-    private long peerUrlsNanos = System.nanoTime() - PEER_URLS_NANOS;
+    private long refreshedNanos = System.nanoTime() - REFRESH_NANOS;
 
     /// Reads the group's log, and repairs it if a crash left it partly written.
     ///
@@ -374,12 +380,22 @@ public final class GroupMember {
                     watchdog.tick(now);
                     leaked.tick(now);
                     log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
-                    if (now - peerUrlsNanos >= PEER_URLS_NANOS) {
-                        peerUrlsNanos = now;
+                    if (now - refreshedNanos >= REFRESH_NANOS) {
+                        refreshedNanos = now;
                         handle.learnPeerUrls();
+                        fitRecordCache();
                     }
                 });
         return waiting[0];
+    }
+
+    /// Gives the store its current share of the heap, which shrinks when further groups open.
+    private void fitRecordCache() {
+        try {
+            stateMachine.store().limitRecordCache(host.storeOptions().get().recordCacheBytes());
+        } catch (StoreUnavailableException e) {
+            LOG.trace("the cache is limited once the store is open", e);
+        }
     }
 
     private void guarded(String what, Runnable action) {

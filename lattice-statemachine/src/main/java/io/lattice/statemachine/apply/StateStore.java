@@ -315,6 +315,11 @@ public final class StateStore implements AutoCloseable {
         store.flush();
     }
 
+    /// Changes the heap that recently read records may use. Any thread may call this method.
+    public void limitRecordCache(long bytes) {
+        records.limit(bytes);
+    }
+
     /// Returns the size of the store in bytes, on disk and in memtables.
     public long sizeBytes() {
         try (ReadView _ = view()) {

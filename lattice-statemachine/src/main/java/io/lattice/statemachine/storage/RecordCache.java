@@ -34,7 +34,7 @@ public final class RecordCache {
 
     private final AtomicReferenceArray<@Nullable Entry> slots;
     private final int mask;
-    private final long bytesMax;
+    private volatile long bytesMax;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicInteger hand = new AtomicInteger();
     private final AtomicInteger turns = new AtomicInteger();
@@ -99,6 +99,16 @@ public final class RecordCache {
             }
             set(slotToFill(hash), new Entry(key, record, index));
         }
+        evictExcess();
+    }
+
+    /// Changes the heap that the records may use, and evicts those that no longer fit.
+    public void limit(long newBytesMax) {
+        bytesMax = newBytesMax;
+        evictExcess();
+    }
+
+    private void evictExcess() {
         while (bytes.get() > bytesMax) {
             // Eviction needs no lock, because an evicted record is just read from the store again.
             set(hand.getAndIncrement() & mask, null);

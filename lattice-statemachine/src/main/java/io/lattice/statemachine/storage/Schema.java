@@ -47,7 +47,19 @@ final class Schema implements AutoCloseable {
     private static final long MAX_LOG_BYTES = 8L << 20;
     private static final int KEPT_LOGS = 4;
     private static final int OPENING_THREADS = 2;
-    private static final long SHARD_BYTES_MIN = 32L << 20;
+
+    /// The least sizes of a cache's shards. RocksDB's default shards would be too small for large values,
+    /// and for the single-block filters and indexes of tables written by earlier versions.
+    private static final long KEY_SHARD_BYTES_MIN = 32L << 20;
+
+    private static final long EVENT_SHARD_BYTES_MIN = 4L << 20;
+
+    /// Each shard has one mutex, so that more shards than this would rarely save a wait.
+    private static final int SHARDS_PER_PROCESSOR = 2;
+
+    /// The size at which RocksDB starts its MANIFEST file afresh. Each checkpoint copies and replays that
+    /// file, which grows with every flush. The default is 1 GiB.
+    private static final long MANIFEST_BYTES_MAX = 4L << 20;
 
     /// The preallocation step of RocksDB's MANIFEST file, which lists the tables. The default would
     /// take 4 MiB per store.
@@ -70,6 +82,9 @@ final class Schema implements AutoCloseable {
 
     private static final int TABLE_BYTES_PER_CACHED_BYTE = 32;
 
+    /// The cache for `events` gets at least this fraction of both caches, also in a new store.
+    private static final int EVENT_CACHE_DIVISOR = 64;
+
     /// The blocks of all families except `events`. They are few, so the cache grows with the keys.
     private final Cache keyCache;
 
@@ -89,12 +104,14 @@ final class Schema implements AutoCloseable {
     ///
     /// @param tableBytes the size of the store's tables, whose indexes have to fit into the cache
     Schema(StoreOptions options, long tableBytes) {
+        long least =
+                Math.max(EVENT_CACHE_BYTES_MIN, options.blockCacheBytes() / EVENT_CACHE_DIVISOR);
         long eventBytes =
                 Math.min(
                         options.blockCacheBytes() / 2,
-                        Math.max(EVENT_CACHE_BYTES_MIN, tableBytes / TABLE_BYTES_PER_CACHED_BYTE));
-        eventCache = cacheOf(eventBytes);
-        keyCache = cacheOf(options.blockCacheBytes() - eventBytes);
+                        Math.max(least, tableBytes / TABLE_BYTES_PER_CACHED_BYTE));
+        eventCache = cacheOf(eventBytes, EVENT_SHARD_BYTES_MIN);
+        keyCache = cacheOf(options.blockCacheBytes() - eventBytes, KEY_SHARD_BYTES_MIN);
         database =
                 new DBOptions()
                         .setCreateIfMissing(true)
@@ -107,6 +124,7 @@ final class Schema implements AutoCloseable {
                         // By default 16 for each family, even for one without tables.
                         .setMaxFileOpeningThreads(OPENING_THREADS)
                         .setManifestPreallocationSize(MANIFEST_STEP_BYTES)
+                        .setMaxManifestFileSize(MANIFEST_BYTES_MAX)
                         .setDbWriteBufferSize(options.memtableBytes())
                         // There is a single writer, the apply thread. The plain memtable insert is
                         // cheaper than the concurrent one, and places ascending event keys without
@@ -124,14 +142,14 @@ final class Schema implements AutoCloseable {
         }
     }
 
-    private static Cache cacheOf(long bytes) {
-        return new LRUCache(bytes, shardBits(bytes), false, INDEX_SHARE);
-    }
-
-    /// Returns the base-2 logarithm of the number of cache shards. RocksDB's default shards would
-    /// be too small for the single-block filters and indexes of tables written by earlier versions.
-    private static int shardBits(long cacheBytes) {
-        return Math.max(0, Long.SIZE - 1 - Long.numberOfLeadingZeros(cacheBytes / SHARD_BYTES_MIN));
+    private static Cache cacheOf(long bytes, long shardBytesMin) {
+        int shards =
+                Math.clamp(
+                        bytes / shardBytesMin,
+                        1,
+                        SHARDS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors());
+        int shardBits = Integer.numberOfTrailingZeros(Integer.highestOneBit(shards));
+        return new LRUCache(bytes, shardBits, false, INDEX_SHARE);
     }
 
     DBOptions database() {

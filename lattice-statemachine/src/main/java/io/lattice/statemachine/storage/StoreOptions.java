@@ -21,6 +21,7 @@ public record StoreOptions(
         int maxOpenFiles) {
     private static final long MIB = 1L << 20;
     private static final int OPEN_FILES_MIN = 64;
+    private static final int OPEN_FILES_MAX = 1024;
     private static final int HEADER_BYTES = 128;
 
     /// The resident memory of a warm node's code, class metadata, compilers and thread stacks.
@@ -38,52 +39,47 @@ public record StoreOptions(
 
     /// Returns the options for the only store of this process.
     public static StoreOptions defaults() {
-        return forHeap(Runtime.getRuntime().maxMemory());
+        return shared(1, OPEN_FILES_MAX, 2);
     }
 
-    /// Returns the options for the only store of a process with the given maximum heap, which is a
-    /// quarter of the process's memory budget.
-    ///
-    /// On the heap, the record cache gets an eighth, at most 64 MiB. The header cache gets up to a
-    /// twelfth, at most 32 MiB.
-    ///
-    /// Outside the heap, the runtime and the network buffers come first. Of the rest, the block
-    /// cache gets a third, at most 256 MiB. The memtables get a sixth, at most 24 MiB, and need
-    /// twice that during a flush. The last third is left for compactions and for the allocator's
-    /// waste.
-    static StoreOptions forHeap(long heap) {
-        long records = Math.min(64 * MIB, heap / 8);
-        int headers = (int) Long.highestOneBit(Math.min(32 * MIB, heap / 12) / HEADER_BYTES);
-        long networkBuffers = heap / 2;
-        long rest = 3 * heap - RUNTIME_BYTES - networkBuffers;
-        return new StoreOptions(
-                Math.clamp(rest / 3, 8 * MIB, 256 * MIB),
-                Math.clamp(rest / 6, 8 * MIB, 24 * MIB),
-                records,
-                headers,
-                2,
-                1024);
-    }
-
-    /// Returns the options for one of several Raft groups in a process. Each group gets an equal
-    /// fraction of [#defaults], but at least an 8 MiB block cache, 8 MiB of memtables, 1 MiB for
-    /// records, 4,096 headers and 128 files. If `tables` is low, the number of files can drop to
-    /// 64.
+    /// Returns the options for one of several Raft groups in this process ([#forHeap]).
     ///
     /// @param groups the number of groups, including this one
     /// @param tables the number of files that all stores together may keep open
     /// @param threads the number of threads for the flushes and compactions of all stores together
     public static StoreOptions shared(int groups, int tables, int threads) {
-        StoreOptions all = defaults();
+        return forHeap(Runtime.getRuntime().maxMemory(), groups, tables, threads);
+    }
+
+    /// Returns the options for one group in a process with the given maximum heap, which is a quarter
+    /// of the process's memory budget. `docs/performance.md` has a table of the sizes.
+    ///
+    /// Each cache gets a large share of a small budget, until it has the size that most stores need,
+    /// and a small share of a large budget. Outside the heap, the runtime and the network buffers come
+    /// first. Memtables need twice their size during a flush. At least a third of the rest is left for
+    /// compactions and for the allocator's waste.
+    ///
+    /// Each group gets an equal fraction, but at least an 8 MiB block cache, 8 MiB of memtables, 1 MiB
+    /// for records, 4,096 headers and 128 files. If `tables` is low, the number of files can drop to 64.
+    static StoreOptions forHeap(long heap, int groups, int tables, int threads) {
+        long records = Math.clamp(64 * MIB, heap / 64, heap / 8);
+        long headers = Math.clamp(32 * MIB, heap / 128, heap / 12) / HEADER_BYTES;
+        long networkBuffers = heap / 2;
+        long rest = Math.max(0, 3 * heap - RUNTIME_BYTES - networkBuffers);
+        long blocks = Math.clamp(256 * MIB, rest / 8, rest / 3);
+        long memtables = Math.clamp(24 * MIB, rest / 64, rest / 6);
+        // Unlike a cache, a memtable fills whatever the store's size, and 32 MiB of log flush it
+        // anyway.
+        long memtableMax = Math.clamp(rest / 1024, 24 * MIB, 64 * MIB);
         return new StoreOptions(
-                Math.max(8 * MIB, all.blockCacheBytes / groups),
-                Math.max(8 * MIB, all.memtableBytes / groups),
-                Math.max(MIB, all.recordCacheBytes / groups),
-                Math.max(1 << 12, Integer.highestOneBit(all.headerCacheEntries / groups)),
+                Math.max(8 * MIB, blocks / groups),
+                Math.clamp(memtables / groups, 8 * MIB, memtableMax),
+                Math.max(MIB, records / groups),
+                Math.max(1 << 12, (int) Long.highestOneBit(Long.highestOneBit(headers) / groups)),
                 threads,
                 Math.max(
                         OPEN_FILES_MIN,
-                        Math.min(tables / groups, Math.max(128, all.maxOpenFiles / groups))));
+                        Math.min(tables / groups, Math.max(128, OPEN_FILES_MAX / groups))));
     }
 
     private static void requireAtLeast(String name, long found, long least) {

@@ -38,6 +38,17 @@ class RecordCacheTest {
     }
 
     @Test
+    void aLowerLimitEvictsAtOnce() {
+        for (int i = 0; i < 100; i++) {
+            cache.offer(bytes("k" + i), new byte[1_000], 5);
+        }
+
+        cache.limit(10_000);
+
+        assertThat(cache.bytes()).isBetween(8_000L, 10_000L);
+    }
+
+    @Test
     void aDeletedKeyIsForgotten() {
         cache.offer(bytes("k"), bytes("v"), 5);
         cache.begin(6);
