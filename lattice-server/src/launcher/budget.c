@@ -1,6 +1,7 @@
 #include "budget.h"
 
 #include "glibc.h"
+#include "machine.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,9 @@ static const long long BUDGET_PER_HEAP = 4;
 
 // As -XX:ErgoHeapSizeLimit in config/jvm.options.
 static const long long HEAP_MAX = 28LL << 30;
+
+// As in Processors.
+static const long long HEAP_PER_PROCESSOR = 64LL << 20;
 
 // Returns the decimal number at the start of a text, or 0 if it is no allowed budget.
 static long long budget_of(const char *text) {
@@ -71,15 +75,71 @@ static long long budget_in_variable(const char *value) {
     return budget;
 }
 
-const char *heap_option(struct words arguments) {
+// Returns the value of limits.memory_bytes, or 0 if it is not set.
+static long long configured_budget(struct words arguments) {
     const char *value = getenv(VARIABLE);
-    const char *path = config_path(arguments);
-    long long budget = 0;
     if (value != NULL && *value != '\0') {
-        budget = budget_in_variable(value);
-    } else if (path != NULL) {
-        budget = budget_in_file(path);
+        return budget_in_variable(value);
     }
-    long long heap = budget / BUDGET_PER_HEAP;
-    return budget == 0 ? NULL : format("-Xmx%lldm", (heap < HEAP_MAX ? heap : HEAP_MAX) >> 20);
+    const char *path = config_path(arguments);
+    return path == NULL ? 0 : budget_in_file(path);
+}
+
+// Returns the number in the last option with this prefix, or `otherwise` if there is none.
+static long long option_value(struct words options, const char *prefix, long long otherwise) {
+    long long value = 0;
+    for (size_t i = 0; i < options.count; i++) {
+        if (starts_with(options.items[i], prefix)) {
+            value = size_of(options.items[i] + strlen(prefix));
+        }
+    }
+    return value > 0 ? value : otherwise;
+}
+
+// A node with little data may never need its whole budget, so it starts nevertheless.
+static void warn_if_short(long long budget, long long memory) {
+    if (memory < BUDGET_MIN) {
+        warn("warning: the machine or container has %lld MiB of memory, but a node needs at least "
+             "%lld MiB and may be killed with less",
+             memory >> 20, BUDGET_MIN >> 20);
+    } else if (memory >> 20 < budget >> 20) {
+        warn("warning: limits.memory_bytes is %lld MiB, but the machine or container has only "
+             "%lld MiB, so the node may be killed; lower the key or remove it",
+             budget >> 20, memory >> 20);
+    }
+}
+
+// Gives the collector and the compilers no more threads than the JVM would on a machine with as many
+// processors as the heap allows. Numbers that the operator has chosen stay in force.
+static void limit_threads(struct words *options, struct words chosen, long long heap) {
+    long long usable = heap < 2 * HEAP_PER_PROCESSOR ? 2 : heap / HEAP_PER_PROCESSOR;
+    if (option_value(chosen, "-XX:ActiveProcessorCount=", available_processors()) <= usable) {
+        return;
+    }
+    if (option_value(chosen, "-XX:ParallelGCThreads=", 0) == 0 &&
+        option_value(chosen, "-XX:ConcGCThreads=", 0) == 0) {
+        long long collectors = usable <= 8 ? usable : 8 + (usable - 8) * 5 / 8;
+        append(options, format("-XX:ParallelGCThreads=%lld", collectors));
+    }
+    if (option_value(chosen, "-XX:CICompilerCount=", 0) == 0) {
+        append(options, format("-XX:CICompilerCount=%d", usable < 8 ? 2 : usable < 16 ? 4 : 12));
+    }
+}
+
+void append_budget(struct words *options, struct words arguments, struct words given) {
+    long long budget = configured_budget(arguments);
+    if (budget > 0) {
+        long long heap = budget / BUDGET_PER_HEAP;
+        append(options, format("-Xmx%lldm", (heap < HEAP_MAX ? heap : HEAP_MAX) >> 20));
+    }
+    struct words chosen = {0};
+    for (size_t i = 0; i < options->count; i++) {
+        append(&chosen, options->items[i]);
+    }
+    for (size_t i = 0; i < given.count; i++) {
+        append(&chosen, given.items[i]);
+    }
+    long long memory = option_value(chosen, "-XX:MaxRAM=", available_memory());
+    warn_if_short(budget, memory);
+    limit_threads(options, chosen, option_value(chosen, "-Xmx", memory / BUDGET_PER_HEAP));
 }

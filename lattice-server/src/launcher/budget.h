@@ -1,8 +1,9 @@
-// The heap that follows from the configuration key limits.memory_bytes. The JVM has to know its heap
-// before it starts, and so before the node reads its configuration.
+// The heap and the JVM's own threads that follow from a node's memory budget. The JVM has to know
+// them before it starts, and so before the node reads its configuration.
 #pragma once
 
 #include "text.h"
 
-// Returns the option -Xmx for a node with these arguments, or NULL if it has no memory budget.
-const char *heap_option(struct words arguments);
+// Appends the options for the budget of a node with these arguments, and warns if the node cannot
+// have that much memory. `given` are the options of the operator, which will follow.
+void append_budget(struct words *options, struct words arguments, struct words given);

@@ -174,9 +174,8 @@ struct words jvm_options(const char *home, const char *java_home, struct words a
     if (exists(format("%s/lib/native", home))) {
         append(&options, format("-Djava.library.path=%s/lib/native", home));
     }
-    const char *heap = starts_node ? heap_option(arguments) : NULL;
-    if (heap != NULL) {
-        append(&options, heap);
+    if (starts_node) {
+        append_budget(&options, arguments, given);
     }
     if (light) {
         append(&options, "-XX:TieredStopAtLevel=1");

@@ -37,12 +37,16 @@ static void reset_locale(void) {
 
 // Java installs no handler for a signal that is ignored, so SIGINT would not stop a node that a
 // script started in the background. As in etcd, an ignored SIGHUP stays ignored, because nohup
-// relies on that, and SIGUSR1 and SIGALRM do nothing.
+// relies on that, and signals that do not ask a process to end do nothing.
 static void reset_signals(void) {
-    for (int number = 1; number < SIGRTMIN; number++) {
+    static const int ignored[] = {SIGUSR1, SIGALRM, SIGXCPU, SIGVTALRM, SIGPROF, SIGIO, SIGPWR};
+    for (int number = 1; number <= SIGRTMAX; number++) {
         if (number != SIGHUP) {
-            signal(number, number == SIGUSR1 || number == SIGALRM ? SIG_IGN : SIG_DFL);
+            signal(number, number < SIGRTMIN ? SIG_DFL : SIG_IGN);
         }
+    }
+    for (size_t i = 0; i < COUNT(ignored); i++) {
+        signal(ignored[i], SIG_IGN);
     }
     sigset_t none;
     sigemptyset(&none);

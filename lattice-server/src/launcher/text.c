@@ -59,6 +59,18 @@ bool exists(const char *path) {
     return access(path, F_OK) == 0;
 }
 
+long long size_of(const char *text) {
+    static const char units[] = "kKmMgGtT";
+    static const long long most = 1LL << 56;
+    long long number = 0;
+    for (; *text >= '0' && *text <= '9' && number <= most; text++) {
+        number = 10 * number + (*text - '0');
+    }
+    const char *unit = *text == '\0' ? NULL : strchr(units, *text);
+    long shift = unit == NULL ? 0 : 10 * ((unit - units) / 2 + 1);
+    return text[unit == NULL ? 0 : 1] == '\0' && number <= most >> shift ? number << shift : 0;
+}
+
 char *read_file(const char *path) {
     FILE *file = fopen(path, "re");
     if (file == NULL) {

@@ -142,6 +142,43 @@ class LauncherTest {
                 .contains("is " + value + "; allowed is an integer from 402653184");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "-XX:ActiveProcessorCount=64 -XX:MaxRAM=512m, 2, 2",
+        "-XX:ActiveProcessorCount=64 -Xmx512m, 8, 4",
+        "-XX:ActiveProcessorCount=64 -Xmx512m -XX:ParallelGCThreads=20, 20, 4",
+        "-XX:ActiveProcessorCount=4 -Xmx512m, 4, 3"
+    })
+    void theThreadsOfTheRuntimeFollowTheBudget(String given, int collectors, int compilers)
+            throws Exception {
+        environment.put("LATTICE_JAVA_OPTS", given + " -XX:+PrintFlagsFinal");
+
+        assertThat(run(home("bin/etcd")).output())
+                .containsPattern(" ParallelGCThreads += " + collectors + " ")
+                .containsPattern(" CICompilerCount += " + compilers + " ");
+    }
+
+    @Test
+    void tooLittleMemoryForAnyBudgetIsReported() throws Exception {
+        environment.put("LATTICE_JAVA_OPTS", "-XX:MaxRAM=200m");
+
+        assertThat(run(home("bin/etcd")).output())
+                .contains("has 200 MiB of memory, but a node needs at least 384 MiB");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"512m, true", "1g, false"})
+    void aBudgetBeyondTheMemoryIsReported(String memory, boolean reported) throws Exception {
+        environment.put("LATTICE_JAVA_OPTS", "-XX:MaxRAM=" + memory);
+        environment.put("LATTICE_LIMITS_MEMORY_BYTES", Long.toString(1 << 30));
+
+        String output = run(home("bin/etcd")).output();
+
+        assertThat(output.contains("limits.memory_bytes is 1024 MiB, but"))
+                .as(output)
+                .isEqualTo(reported);
+    }
+
     /// It would be code for the processor of the machine that built the cache.
     @Test
     void noMachineCodeIsTakenFromTheClassCache() throws Exception {
@@ -235,7 +272,9 @@ class LauncherTest {
             assertThat(proc.resolve("exe").toRealPath()).isEqualTo(etcd.toRealPath());
             assertThat(Files.readString(proc.resolve("cmdline")))
                     .isEqualTo(String.join("\0", command) + "\0");
-            run(Path.of("/bin/sh"), "-c", "kill -HUP $0 && kill -USR1 $0", pid);
+            String signals =
+                    "for s in HUP USR1 ALRM XCPU VTALRM PROF IO PWR 40; do kill -$s $0; done";
+            assertThat(run(Path.of("/bin/sh"), "-ec", signals, pid)).isEqualTo(new Ended(0, ""));
             assertThat(run(JAVA.resolve("bin/jcmd"), pid, "VM.version").output()).contains("JDK");
             run(Path.of("/bin/sh"), "-c", "kill -INT $0", pid);
             assertThat(node.waitFor(LIMIT)).isTrue();
