@@ -4,6 +4,7 @@ import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.rpc.Reply;
+import io.lattice.raft.connections.Processors;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -40,7 +41,7 @@ public final class Passwords implements AutoCloseable {
         this.places = places;
         this.cost = cost;
         // Leave half of the processors for clients that are already logged in.
-        int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        int count = Math.max(1, Processors.usable() / 2);
         this.threads =
                 new ThreadPoolExecutor(
                         count,

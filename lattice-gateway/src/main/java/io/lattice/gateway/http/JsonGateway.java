@@ -13,6 +13,7 @@ import io.grpc.Status;
 import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.json.JsonMethod;
+import io.lattice.raft.connections.Processors;
 import io.netty.handler.codec.http.HttpMethod;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,8 +32,7 @@ final class JsonGateway {
     /// The path prefix of early etcd versions.
     private static final String OLD_PREFIX = "/v3beta/";
 
-    private static final int PARSERS_PER_TENANT =
-            Math.ceilDiv(Runtime.getRuntime().availableProcessors(), 2);
+    private static final int PARSERS_PER_TENANT = Math.ceilDiv(Processors.usable(), 2);
 
     private static final HttpReply UNKNOWN =
             JsonStatus.reply(Status.NOT_FOUND.withDescription("Not Found"));

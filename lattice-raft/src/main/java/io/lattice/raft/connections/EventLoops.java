@@ -9,11 +9,18 @@ public final class EventLoops {
 
     private EventLoops() {}
 
-    /// Sets the number to one event loop for every two processors, unless the command line sets it.
-    /// A loop with more connections does more work per wakeup. Call this method before any event
-    /// loop is created.
+    /// Sets the number to one event loop for every two [usable][Processors#usable] processors, unless
+    /// the command line sets it. A loop with more connections does more work per wakeup. netty's buffer
+    /// pools and the carriers of virtual threads follow the same processors. Call this method before
+    /// any of them is created.
     public static void fitToProcessors() {
-        int loops = Math.ceilDiv(Runtime.getRuntime().availableProcessors(), 2);
-        System.getProperties().putIfAbsent(COUNT, Integer.toString(loops));
+        int processors = Processors.usable();
+        setDefault(COUNT, Math.ceilDiv(processors, 2));
+        setDefault("io.netty.availableProcessors", processors);
+        setDefault("jdk.virtualThreadScheduler.parallelism", processors);
+    }
+
+    private static void setDefault(String property, int value) {
+        System.getProperties().putIfAbsent(property, Integer.toString(value));
     }
 }

@@ -8,6 +8,7 @@ import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.wire.SocketFile;
+import io.lattice.raft.connections.Processors;
 import io.lattice.server.config.ConfigException.Problem;
 import io.lattice.server.config.LatticeConfig.Admin;
 import io.lattice.server.config.LatticeConfig.Auth;
@@ -314,7 +315,7 @@ final class ConfigAssembler {
     }
 
     private static int storeThreads() {
-        return Math.clamp(Runtime.getRuntime().availableProcessors(), 2, STORE_THREADS_MAX);
+        return Math.clamp(Processors.usable(), 2, STORE_THREADS_MAX);
     }
 
     /// Returns the JWT signing keys, or null unless tokens are signed.

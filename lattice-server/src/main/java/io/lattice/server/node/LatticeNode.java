@@ -41,6 +41,7 @@ import io.lattice.raft.ClusterLife;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.connections.OpenFiles;
+import io.lattice.raft.connections.Processors;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.peer.PeerTls;
@@ -129,7 +130,7 @@ public final class LatticeNode {
             LatticeConfig config, ClientSockets sockets, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
         this.config = config;
-        int scanThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
+        int scanThreads = Math.max(2, Processors.usable());
         this.scans =
                 new ThreadPoolExecutor(
                         scanThreads,

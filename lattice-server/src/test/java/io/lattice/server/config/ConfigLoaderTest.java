@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.gateway.wire.HostPort;
+import io.lattice.raft.connections.Processors;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Peer;
 import java.net.URI;
@@ -36,7 +37,7 @@ class ConfigLoaderTest extends ConfigFixture {
 
     @Test
     void theStoreHasAThreadForEachProcessorUnlessConfigured() throws Exception {
-        int processors = Runtime.getRuntime().availableProcessors();
+        int processors = Processors.usable();
 
         assertThat(load(MINIMAL).limits().storeThreads()).isEqualTo(Math.clamp(processors, 2, 16));
         assertThat(load("limits.store_threads = 24\n" + MINIMAL).limits().storeThreads())

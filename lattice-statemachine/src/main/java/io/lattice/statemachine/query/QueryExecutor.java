@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
 /// The calling code must validate requests with [RequestChecks] first. It must keep the view open
 /// until the response, or its last chunk, has been produced.
 public final class QueryExecutor {
+    /// The bytes that each key of a transaction's response counts beyond its encoding, about as in a
+    /// scan. They bound the number of tiny keys, whose objects take far more heap than their bytes.
+    private static final long KEY_OVERHEAD_BYTES = 32;
+
     private final ReadView view;
     private final ResponseHeaders headers;
     private final Caller caller;
@@ -169,7 +173,7 @@ public final class QueryExecutor {
             if (answer == null) {
                 return null;
             }
-            left -= answer.getSerializedSize();
+            left -= answer.getSerializedSize() + answer.getKvsCount() * KEY_OVERHEAD_BYTES;
             if (left < 0) {
                 return null;
             }
