@@ -1,10 +1,10 @@
 package io.lattice.raft;
 
 import com.google.protobuf.ByteString;
-import io.grpc.HandlerRegistry;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.proto.peer.LoadReply;
+import io.lattice.raft.connections.JsonPage;
 import io.lattice.raft.leader.LeaderSpread;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.Watchdog;
@@ -13,6 +13,7 @@ import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.member.RaftIdentity;
 import io.lattice.raft.peer.PeerClients;
+import io.lattice.raft.peer.PeerRoutes;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
@@ -174,6 +175,13 @@ public final class RaftHost implements AutoCloseable {
                         service, new ClusterHeaders(parts.settings().node().clusterId(), life)));
     }
 
+    /// Offers a page over HTTP/1 to the callers that the Raft port admits.
+    ///
+    /// @param page gives nothing while the page is unavailable; it must not block
+    public void serve(String path, Supplier<Optional<JsonPage>> page) {
+        services.add(path, page);
+    }
+
     /// Returns the id of the node whose data a directory holds, or empty if it holds none.
     public static Optional<String> nodeOf(Path dataDirectory) throws IOException {
         return RaftIdentity.nodeOf(dataDirectory);
@@ -255,7 +263,7 @@ public final class RaftHost implements AutoCloseable {
         }
 
         @Override
-        public HandlerRegistry furtherServices() {
+        public PeerRoutes furtherServices() {
             return services;
         }
 

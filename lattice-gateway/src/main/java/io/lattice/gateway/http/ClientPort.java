@@ -16,6 +16,7 @@ import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryMethods;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.raft.connections.ConnectionCount;
+import io.lattice.raft.connections.FailedHandshakes;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -94,6 +95,7 @@ public final class ClientPort {
         private final Listeners listeners;
         private final Limits limits;
         private final ConnectionCount count;
+        private final FailedHandshakes failedHandshakes = new FailedHandshakes("client");
         private final Endpoints endpoints;
         private final @Nullable UnaryMethods fastPath;
         private final List<ServerTransportFilter> filters;
@@ -128,6 +130,10 @@ public final class ClientPort {
 
         ConnectionCount count() {
             return count;
+        }
+
+        FailedHandshakes failedHandshakes() {
+            return failedHandshakes;
         }
 
         Endpoints endpoints() {

@@ -61,6 +61,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
         if (event instanceof SslHandshakeCompletionEvent handshake && tls != null) {
             if (!handshake.isSuccess()) {
+                port.failedHandshakes().report(ctx.channel(), handshake.cause());
                 close(ctx, handshake.cause());
                 return;
             }

@@ -23,8 +23,8 @@ import javax.net.ssl.TrustManager;
 /// incoming connection uses the latest context, and established connections are not affected by a
 /// swap. A certificate that a client presents must be valid and chain up to the CA, or the
 /// handshake fails; if no CA is configured, any certificate is accepted. The port for nodes
-/// requires a certificate in the handshake. The client port does not: where one is required,
-/// [CertificateRequired] refuses the calls instead. Thread-safe.
+/// requires a certificate in the handshake. For the client port, [Certificates] decides.
+/// Thread-safe.
 ///
 /// A swap builds a fresh context instead of modifying the existing one, for two reasons. The old
 /// context's session tickets would let clients resume without another certificate check. It would
@@ -60,6 +60,8 @@ public final class PortTls implements TlsReloader.Use {
 
     /// The policy for client certificates.
     public enum Certificates {
+        /// The handshake fails without a certificate, as in etcd.
+        STRICT,
         /// Calls without a certificate are refused. The connection is still accepted, because the
         /// health endpoints need no certificate.
         NEEDED,
@@ -83,8 +85,12 @@ public final class PortTls implements TlsReloader.Use {
             throws IOException {
         return new PortTls(
                 material,
-                certificates == Certificates.NONE ? ClientAuth.NONE : ClientAuth.OPTIONAL,
-                certificates == Certificates.NEEDED,
+                switch (certificates) {
+                    case STRICT -> ClientAuth.REQUIRE;
+                    case NEEDED, TAKEN -> ClientAuth.OPTIONAL;
+                    case NONE -> ClientAuth.NONE;
+                },
+                certificates == Certificates.STRICT || certificates == Certificates.NEEDED,
                 versions,
                 cipherSuites,
                 // The server's order of preference decides. It is the same as etcd's.
@@ -101,7 +107,8 @@ public final class PortTls implements TlsReloader.Use {
                 true,
                 List.of("TLSv1.2", "TLSv1.3"),
                 List.of(),
-                List.of(ApplicationProtocolNames.HTTP_2));
+                // Nodes offer only HTTP/2. A caller that offers both wants one of the port's pages.
+                List.of(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2));
     }
 
     @Override

@@ -3,25 +3,48 @@ package io.lattice.raft.peer;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.ProtocolNegotiationEvent;
+import io.lattice.raft.connections.FailedHandshakes;
 import io.lattice.raft.connections.ReportingAllocator;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.AsciiString;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// Sets up incoming connections on the Raft port. It delegates to gRPC's own protocol negotiator,
-/// and installs a buffer allocator that reports when memory runs out.
+/// Sets up incoming connections on the Raft port. It passes HTTP/2 to gRPC's own protocol
+/// negotiator and HTTP/1 to [PeerHttp], and installs a buffer allocator that reports when memory
+/// runs out.
 ///
 /// Runs on the event loops of the port.
 final class PeerConnections implements ProtocolNegotiator {
+
+    /// "PRI ", with which HTTP/2 starts.
+    private static final int PREFACE_START = 0x50524920;
+
     private final ProtocolNegotiator grpc;
+    private final boolean secured;
+    private final Function<@Nullable SSLSession, PeerHttp> http;
+    private final FailedHandshakes failedHandshakes = new FailedHandshakes("peer");
 
     /// Creates the negotiator.
     ///
     /// @param tls the server's TLS context; null for plain text
-    PeerConnections(@Nullable SslContext tls) {
+    /// @param http creates the handler of an HTTP/1 connection
+    PeerConnections(@Nullable SslContext tls, Function<@Nullable SSLSession, PeerHttp> http) {
+        this.http = http;
+        this.secured = tls != null;
         this.grpc =
                 tls == null
                         ? InternalProtocolNegotiators.serverPlaintext()
@@ -43,7 +66,7 @@ final class PeerConnections implements ProtocolNegotiator {
         grpc.close();
     }
 
-    private static final class Entrance extends ChannelInboundHandlerAdapter {
+    private final class Entrance extends ChannelInboundHandlerAdapter {
         private final ChannelHandler next;
 
         Entrance(ChannelHandler next) {
@@ -54,7 +77,83 @@ final class PeerConnections implements ProtocolNegotiator {
         public void handlerAdded(ChannelHandlerContext ctx) {
 
             ctx.channel().config().setAllocator(new ReportingAllocator(ctx.alloc()));
+            ctx.pipeline()
+                    .addBefore(ctx.name(), null, secured ? new TlsStart() : new PlainChoice());
             ctx.pipeline().replace(this, null, next);
+        }
+    }
+
+    private void toHttp1(ChannelHandlerContext ctx, @Nullable SSLSession session) {
+        ctx.pipeline()
+                .addAfter(ctx.name(), null, http.apply(session))
+                .addAfter(ctx.name(), null, new HttpServerCodec());
+    }
+
+    /// Puts [TlsChoice] behind the TLS handler, which gRPC has installed when the first bytes arrive.
+    private final class TlsStart extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+            ChannelHandlerContext tls = ctx.pipeline().context(SslHandler.class);
+            ctx.pipeline().addAfter(tls.name(), null, new TlsChoice((SslHandler) tls.handler()));
+            ctx.pipeline().remove(this);
+            ctx.fireChannelRead(bytes);
+        }
+    }
+
+    /// Chooses the protocol by ALPN, once the handshake has verified the caller's certificate.
+    private final class TlsChoice extends ChannelInboundHandlerAdapter {
+        private final SslHandler tls;
+
+        TlsChoice(SslHandler tls) {
+            this.tls = tls;
+        }
+
+        @Override
+        public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+            if (!(event instanceof SslHandshakeCompletionEvent handshake)) {
+                ctx.fireUserEventTriggered(event);
+                return;
+            }
+            if (!handshake.isSuccess()) {
+                failedHandshakes.report(ctx.channel(), handshake.cause());
+                ctx.fireUserEventTriggered(event);
+                return;
+            }
+            if (ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol())) {
+                ctx.fireUserEventTriggered(event);
+            } else {
+                toHttp1(ctx, tls.engine().getSession());
+            }
+            ctx.pipeline().remove(this);
+        }
+    }
+
+    /// Chooses the protocol by the first bytes, and holds back the event that starts gRPC until then.
+    private final class PlainChoice extends ByteToMessageDecoder {
+        private @Nullable ProtocolNegotiationEvent start;
+
+        @Override
+        public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
+            if (event instanceof ProtocolNegotiationEvent negotiation) {
+                start = negotiation;
+            } else {
+                super.userEventTriggered(ctx, event);
+            }
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+            if (in.readableBytes() < Integer.BYTES) {
+                return;
+            }
+            // gRPC also gets what is neither protocol, such as TLS, and refuses it at once.
+            int first = in.readerIndex();
+            if (in.getInt(first) != PREFACE_START && AsciiString.isUpperCase(in.getByte(first))) {
+                toHttp1(ctx, null);
+            } else {
+                ctx.fireUserEventTriggered(Objects.requireNonNull(start));
+            }
+            ctx.pipeline().remove(this);
         }
     }
 }

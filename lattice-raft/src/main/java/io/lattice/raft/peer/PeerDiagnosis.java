@@ -31,8 +31,8 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
     private static final int TIMEOUT_MS = 1_000;
     private static final int HEAD_BYTES_MAX = 1_024;
 
-    /// The HTTP request that identifies the server. etcd responds to it on its peer port, whereas a
-    /// Lattice Raft port starts with an HTTP/2 frame.
+    /// The HTTP request that identifies the server. The headers of the response tell etcd's peer
+    /// port from a Raft port. The Raft port of an older Lattice starts with an HTTP/2 frame instead.
     private static final byte[] REQUEST =
             "GET /members HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -136,6 +136,9 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
                 break;
             }
             head.append((char) next);
+        }
+        if (head.indexOf("server: " + PeerHttp.SERVER) >= 0) {
+            return Speaker.RAFT_PORT;
         }
         if (head.indexOf("X-Etcd-Cluster-Id") >= 0) {
             return Speaker.ETCD;

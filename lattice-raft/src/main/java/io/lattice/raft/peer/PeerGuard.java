@@ -92,18 +92,25 @@ final class PeerGuard implements ServerInterceptor {
         if (service == null || !SERVED.contains(service)) {
             return refuse(call, Status.PERMISSION_DENIED, "not served on this port");
         }
-        X509Certificate leaf = certificate(call);
-        if (serversOnly && (leaf == null || !isServer(leaf))) {
-            return refuse(call, Status.PERMISSION_DENIED, "not a certificate of a server");
-        }
         String refusal =
-                leaf == null
-                        ? null
-                        : callers.refusal(leaf, call.getMethodDescriptor().getFullMethodName());
+                callerRefusal(
+                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+                        call.getMethodDescriptor().getFullMethodName());
         if (refusal != null) {
             return refuse(call, Status.PERMISSION_DENIED, refusal);
         }
         return new Addressed<>(call, next.startCall(new Synced<>(call), headers));
+    }
+
+    /// Returns why a caller may not use a gRPC method or an HTTP path, or null if it may.
+    ///
+    /// @param session null for plain text
+    @Nullable String callerRefusal(@Nullable SSLSession session, String route) {
+        X509Certificate leaf = certificate(session);
+        if (serversOnly && (leaf == null || !isServer(leaf))) {
+            return "not a certificate of a server";
+        }
+        return leaf == null ? null : callers.refusal(leaf, route);
     }
 
     private static <Q, A> ServerCall.Listener<Q> refuse(
@@ -112,8 +119,7 @@ final class PeerGuard implements ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    private static @Nullable X509Certificate certificate(ServerCall<?, ?> call) {
-        SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    private static @Nullable X509Certificate certificate(@Nullable SSLSession session) {
         try {
             return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
         } catch (SSLPeerUnverifiedException e) {

@@ -1,7 +1,6 @@
 package io.lattice.raft.peer;
 
 import com.google.protobuf.ByteString;
-import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
@@ -30,17 +29,17 @@ import org.jspecify.annotations.Nullable;
 /// @param moreBinds additional addresses to listen on
 /// @param tls the server's TLS context; null for plain text
 /// @param groups maps a group's 16-byte id to the handler of its requests
-/// @param services finds the methods of the services that other modules offer to nodes
+/// @param services finds the methods and pages that other modules offer to nodes
 public record PeerPort(
         List<InetSocketAddress> moreBinds,
         @Nullable PeerServerTls tls,
         PeerGuard guard,
         Function<ByteString, PeerServer.Handler> groups,
-        HandlerRegistry services)
+        PeerRoutes services)
         implements GrpcServices.Customizer {
     private static final Aside ASIDE = new Aside();
 
-    /// The timeout for the TLS handshake and the start of HTTP/2.
+    /// The timeout for the TLS handshake and the start of HTTP/2, or a whole HTTP/1 exchange.
     private static final int HANDSHAKE_SECONDS = 10;
 
     /// How often a relaying node may ping.
@@ -63,7 +62,7 @@ public record PeerPort(
             Predicate<UUID> isOpen,
             StoredVotes votes,
             Function<ByteString, PeerServer.Handler> groups,
-            HandlerRegistry services) {
+            PeerRoutes services) {
         this(
                 moreBinds,
                 tls == null || tls.port() == null ? null : new PeerServerTls(tls.port()),
@@ -88,7 +87,8 @@ public record PeerPort(
                         "Raft port", OpenFiles.ofProcess().peers(), "the limit of open files");
         moreBinds.forEach(builder::addListenAddress);
         new CountedListeners(count).installOnSharedLoops(builder);
-        return builder.protocolNegotiator(new PeerConnections(tls))
+        return builder.protocolNegotiator(
+                        new PeerConnections(tls, session -> new PeerHttp(guard, services, session)))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveTime(PING_PAUSE_SECONDS_MIN, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)

@@ -1,10 +1,10 @@
 package io.lattice.raft.ratis;
 
 import com.google.protobuf.ByteString;
-import io.grpc.HandlerRegistry;
 import io.lattice.raft.internals.RatisInternals;
 import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.peer.PeerPort;
+import io.lattice.raft.peer.PeerRoutes;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
@@ -92,7 +92,7 @@ public final class RatisServer {
         PeerSender members();
 
         /// Returns the registry of the further services on the Raft port.
-        HandlerRegistry furtherServices();
+        PeerRoutes furtherServices();
     }
 
     /// Builds the server without starting it.

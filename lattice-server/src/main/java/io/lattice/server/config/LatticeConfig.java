@@ -257,6 +257,9 @@ public record LatticeConfig(
 
     /// Whether clients of a port with TLS need a certificate.
     public enum ClientCertificates {
+        /// The handshake fails without a certificate.
+        STRICT,
+        /// Only the health, version and metrics endpoints need no certificate.
         REQUIRED,
         /// A client without a certificate is treated like a client that no tenant lists.
         OPTIONAL,

@@ -40,6 +40,7 @@ final class ClientPortMapping {
         }
         PortTls.Certificates clients =
                 switch (config.grpc().clientCertificates()) {
+                    case STRICT -> PortTls.Certificates.STRICT;
                     case REQUIRED -> PortTls.Certificates.NEEDED;
                     case OPTIONAL -> PortTls.Certificates.TAKEN;
                     case NONE -> PortTls.Certificates.NONE;

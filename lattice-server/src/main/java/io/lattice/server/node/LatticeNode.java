@@ -218,6 +218,7 @@ public final class LatticeNode {
                                 ProcessHalt::halt),
                         manifests.agreed());
         access.offer(raft, groups);
+        PeerPages.offer(raft, groups, config);
         this.calls =
                 new CallMetrics(
                         EtcdServices.DESCRIPTORS,
