@@ -7,12 +7,12 @@ import placement
 
 METRICS = """\
 # TYPE lattice_group_leading gauge
-lattice_group_leading{group="g1",} 1.0
-lattice_group_leading{group="g2",} 0.0
+lattice_group_leading{group="g1"} 1
+lattice_group_leading{group="g2"} 0
 # TYPE lattice_group_leader_elected gauge
-lattice_group_leader_elected{group="g1",} 1.0
-lattice_group_leader_elected{group="g2",} 1.0
-lattice_leader_elected 1.0
+lattice_group_leader_elected{group="g1"} 1
+lattice_group_leader_elected{group="g2"} 1
+lattice_leader_elected 1
 """
 
 

@@ -11,6 +11,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.InternalWriteBufferingAndExceptionHandlerUtils;
 import io.grpc.netty.NettyServerBuilder;
+import io.lattice.gateway.wire.GoneClients;
 import io.lattice.gateway.wire.PackedMessages;
 import io.lattice.gateway.wire.StreamControl;
 import io.netty.channel.Channel;
@@ -79,6 +80,7 @@ final class GrpcTransport {
                         InternalProtocolNegotiationEvent.getDefault(),
                         attributes(channel, session).toBuilder()
                                 .set(PackedMessages.POSSIBLE, true)
+                                .set(GoneClients.CONNECTED, channel::isActive)
                                 .set(StreamControl.OF_CALL, control)
                                 .build());
         if (session != null) {

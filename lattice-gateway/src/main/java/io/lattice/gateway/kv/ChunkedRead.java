@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,9 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     private boolean opened;
     private boolean awaitsClient;
     private boolean over;
+    private boolean completed;
+    private long workedNanos;
+    private @Nullable ObjLongConsumer<Boolean> onEnd;
 
     /// The dependencies and limits that the reads of one tenant need.
     ///
@@ -113,6 +117,12 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         view = current.view();
         store = current;
         context.reads.add(this);
+    }
+
+    /// Sets a callback that receives whether the read completed, and the nanoseconds that its steps
+    /// took. Must be called before the read is woken.
+    final void onEnd(ObjLongConsumer<Boolean> callback) {
+        onEnd = callback;
     }
 
     /// Schedules the next step. May be called from any thread.
@@ -170,6 +180,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
 
     private void run() {
         int seen = wakes.get();
+        long began = System.nanoTime();
         try {
             step();
         } catch (ReadStoppedException e) {
@@ -178,6 +189,11 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         } catch (IOException | RuntimeException e) {
             fail(ErrorMapper.status(e));
         } finally {
+            workedNanos += System.nanoTime() - began;
+            if (over && onEnd != null) {
+                onEnd.accept(completed, workedNanos);
+                onEnd = null;
+            }
             if (wakes.addAndGet(-seen) != 0) {
                 submit();
             }
@@ -221,6 +237,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         int parts = 0;
         while (call.isReady() && parts < PARTS_A_STEP) {
             if (!sendNext()) {
+                completed = true;
                 end();
                 call.onCompleted();
                 mine.awaitClient();

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
+import io.lattice.statemachine.metrics.Timings;
 import io.lattice.statemachine.mvcc.ReadView;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,9 @@ final class Read<A extends MessageLite> {
     private final PacedCall paced;
     private volatile ResponseMemory.@Nullable Claim claim;
 
+    /// The time spent on the store so far. The attempts to read run one after another.
+    private long storeNanos;
+
     Read(
             ServerCallStreamObserver<A> call,
             ChunkedRead.ReadContext context,
@@ -49,6 +53,7 @@ final class Read<A extends MessageLite> {
                 context.lane().execute(this::read);
             }
         } catch (RuntimeException e) {
+            record(false, 0);
             fail(ErrorMapper.status(e).asRuntimeException());
         }
     }
@@ -58,10 +63,7 @@ final class Read<A extends MessageLite> {
     }
 
     private boolean answerFromMemory() {
-        A answer;
-        try (ReadView view = context.group().store().view()) {
-            answer = question.inMemory(context.query(view), context.keyspace());
-        }
+        A answer = attempt(true);
         return answer != null && reply(answer);
     }
 
@@ -70,16 +72,34 @@ final class Read<A extends MessageLite> {
             return;
         }
         try {
-            A answer;
-            try (ReadView view = context.group().store().view()) {
-                answer =
-                        question.atOnce(context.query(view), context.keyspace(), AT_ONCE_BYTES_MAX);
-            }
+            A answer = attempt(false);
             if (answer == null || !reply(answer)) {
-                paced.begin(question.inParts(call, context, stream));
+                ChunkedRead read = question.inParts(call, context, stream);
+                read.onEnd(this::record);
+                paced.begin(read);
             }
         } catch (RuntimeException e) {
+            record(false, 0);
             fail(ErrorMapper.status(e).asRuntimeException());
+        }
+    }
+
+    /// Returns the whole response, or null if it needs a slower way.
+    private @Nullable A attempt(boolean fromMemory) {
+        long began = System.nanoTime();
+        try (ReadView view = context.group().store().view()) {
+            return fromMemory
+                    ? question.inMemory(context.query(view), context.keyspace())
+                    : question.atOnce(context.query(view), context.keyspace(), AT_ONCE_BYTES_MAX);
+        } finally {
+            storeNanos += System.nanoTime() - began;
+        }
+    }
+
+    /// Records the duration of a range. As in etcd, transactions are left out.
+    private void record(boolean success, long furtherNanos) {
+        if (!(question instanceof ReadRequest.OfTxn)) {
+            Timings.RANGES.of(success).record(storeNanos + furtherNanos);
         }
     }
 
@@ -100,6 +120,7 @@ final class Read<A extends MessageLite> {
                 mine.release();
             }
         }
+        record(true, 0);
         call.onNext(answer);
         call.onCompleted();
         return true;

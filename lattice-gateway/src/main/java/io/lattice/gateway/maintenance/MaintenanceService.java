@@ -37,6 +37,7 @@ import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.QuotaSize;
@@ -167,9 +168,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     /// replacement waits for all read views to close.
     private HashKVResponse hashKv(int keyspace, long revision) {
         StateStore store = group.store();
-        try (ReadView view = store.view()) {
-            return new QueryExecutor(view, headers)
-                    .hashKv(keyspace, revision, () -> !group.isCurrent(store));
+        try (ReadView view = store.view();
+                Activity.Run run = Activity.HASH_KV.begin()) {
+            HashKVResponse response =
+                    new QueryExecutor(view, headers)
+                            .hashKv(keyspace, revision, () -> !group.isCurrent(store));
+            run.succeed();
+            return response;
         }
     }
 
@@ -183,8 +188,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     private HashResponse hash(int keyspace) {
         StateStore store = group.store();
-        try (ReadView view = store.view()) {
-            return new QueryExecutor(view, headers).hash(keyspace, () -> !group.isCurrent(store));
+        try (ReadView view = store.view();
+                Activity.Run run = Activity.HASH.begin()) {
+            HashResponse response =
+                    new QueryExecutor(view, headers).hash(keyspace, () -> !group.isCurrent(store));
+            run.succeed();
+            return response;
         }
     }
 

@@ -128,10 +128,6 @@ final class ResponseWriter {
         tableSizeDue = true;
     }
 
-    boolean isConnected() {
-        return ctx.channel().isActive();
-    }
-
     /// Returns whether a small message may be written with [#whole].
     boolean takesAtOnce(Http2Stream stream, byte[] message) {
         int body = PackedMessages.FRAME_HEADER_BYTES + message.length;

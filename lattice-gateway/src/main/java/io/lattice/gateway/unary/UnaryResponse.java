@@ -104,15 +104,12 @@ final class UnaryResponse implements StreamControl {
         return last != null && last.isSuccess();
     }
 
-    /// Returns the call's final status as the client sees it. Must run on the event loop.
+    /// Returns the status under which the call counts. Must run on the event loop.
     Status outcome() {
         if (hasLeft()) {
             return given;
         }
-        if (timedOut) {
-            return Status.DEADLINE_EXCEEDED;
-        }
-        return writer.isConnected() ? Status.CANCELLED : Status.UNAVAILABLE;
+        return timedOut ? Status.DEADLINE_EXCEEDED : Status.CANCELLED;
     }
 
     /// Resets the stream because the deadline has passed. Must run on the event loop.

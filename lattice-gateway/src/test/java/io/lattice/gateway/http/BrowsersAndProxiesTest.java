@@ -158,15 +158,13 @@ class BrowsersAndProxiesTest {
     }
 
     @Test
-    void metricsAreMadeOnceForAllThatAskAtATime() throws Exception {
-        for (int i = 0; i < 20; i++) {
-            String metrics = answer("GET /metrics HTTP/1.1\r\nConnection: close", "");
-            assertThat(metrics)
+    void metricsAreNeverOlderThanTheirRequest() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            int next = fixture.node.scrapes.get() + 1;
+            assertThat(answer("GET /metrics HTTP/1.1\r\nConnection: close", ""))
                     .startsWith("HTTP/1.1 200 OK\r\n")
                     .contains("text/plain; version=0.0.4; charset=utf-8")
-                    .contains("\r\n\r\nscrapes ");
+                    .endsWith("\r\n\r\nscrapes " + next + "\n");
         }
-
-        assertThat(fixture.node.scrapes.get()).isLessThan(20);
     }
 }

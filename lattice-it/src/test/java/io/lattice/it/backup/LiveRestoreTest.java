@@ -304,7 +304,7 @@ class LiveRestoreTest {
     private static double progressSecond(BackedUpNode node) {
         var ports = node.cluster().node(0);
         return Scrape.of("http://%s:%d/metrics".formatted(ports.host(), ports.metricsPort()))
-                .value("lattice_backup_arriving_progress_timestamp_seconds{tenant=\"copy\",}");
+                .value("lattice_backup_arriving_progress_timestamp_seconds{tenant=\"copy\"}");
     }
 
     @Test

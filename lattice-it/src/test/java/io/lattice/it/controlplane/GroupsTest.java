@@ -43,7 +43,7 @@ class GroupsTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
     private static final List<String> EVERYWHERE = List.of("default", "acme", "umbrella");
 
-    private static final String LEADING = "lattice_group_leading{group=\"%s\",}";
+    private static final String LEADING = "lattice_group_leading{group=\"%s\"}";
 
     private ControlPlane cp;
     private TestCluster lattice;
@@ -191,7 +191,7 @@ class GroupsTest {
 
     /// A response does not prove this, because a node relays the calls of other groups.
     private boolean isMember(int node, String group) throws Exception {
-        return metricOrZero(node, "lattice_group_leader_elected{group=\"%s\",}".formatted(group))
+        return metricOrZero(node, "lattice_group_leader_elected{group=\"%s\"}".formatted(group))
                 == 1;
     }
 

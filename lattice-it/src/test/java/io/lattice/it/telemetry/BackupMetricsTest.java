@@ -120,13 +120,13 @@ class BackupMetricsTest {
         admin.backupStatus(BackupStatusRequest.getDefaultInstance());
 
         Scrape seen = scrape();
-        String standby = "{tenant=\"standby\",}";
+        String standby = "{tenant=\"standby\"}";
         assertThat(seen.value("lattice_backup_arriving" + standby)).isOne();
         assertThat(seen.value("lattice_backup_arriving_change_timestamp_seconds" + standby))
                 .isEqualTo(CHANGED_SECOND);
         assertThat(seen.samples()).doesNotContainKey("lattice_backup_restorable" + standby);
         assertThat(seen.names()).containsAll(AlertsAndBoard.backupMetrics());
-        assertThat(seen.value("lattice_adapter_etcd_requests_total{operation=\"unknown\",}"))
+        assertThat(seen.value("lattice_adapter_etcd_requests_total{operation=\"unknown\"}"))
                 .isZero();
         List<String> lines =
                 Files.readAllLines(audit).stream().filter(line -> line.contains("Admin/")).toList();
@@ -184,7 +184,7 @@ class BackupMetricsTest {
 
     /// Returns a backup metric of the default tenant.
     private double value(String metric) {
-        return scrape().value("lattice_backup_" + metric + "{tenant=\"default\",}");
+        return scrape().value("lattice_backup_" + metric + "{tenant=\"default\"}");
     }
 
     /// Returns what the status page has about the default tenant's backup.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.Http;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -14,6 +15,7 @@ import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.DoublePredicate;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -82,6 +84,7 @@ class EtcdMetricsTest {
         etcdctl("lease", "grant", "1");
 
         await(single, 0, "etcd_debugging_lease_granted_total", value -> value == 2);
+        await(single, 0, "etcd_debugging_lease_ttl_total_sum", value -> value > 600);
         await(single, 0, "etcd_debugging_lease_renewed_total", value -> value == 1);
         await(single, 0, "etcd_debugging_server_lease_expired_total", value -> value == 1);
         await(single, 0, "etcd_debugging_lease_revoked_total", value -> value == 2);
@@ -100,6 +103,62 @@ class EtcdMetricsTest {
             await(single, 0, "etcd_debugging_mvcc_slow_watcher_total", value -> value == 1);
         }
         await(single, 0, "etcd_debugging_mvcc_watcher_total", value -> value == 0);
+    }
+
+    @Test
+    void requestsAreMeasuredByTheNextScrape() {
+        String url = single.clientUrl(0) + "/metrics";
+        put(single, 0, 1, 1);
+        awaitPositive(single, 0, "etcd_debugging_mvcc_keys_total");
+        Scrape before = Scrape.of(url);
+
+        etcdctl("put", "new", "value");
+
+        Scrape after = Scrape.of(url);
+        Map.of(
+                        "etcd_debugging_mvcc_keys_total",
+                        1,
+                        "etcd_debugging_mvcc_total_put_size_in_bytes",
+                        8,
+                        "etcd_server_apply_duration_seconds_count{op=\"Put\",success=\"true\",version=\"v3\"}",
+                        1)
+                .forEach((name, more) ->
+                        assertThat(after.value(name))
+                                .as(name)
+                                .isEqualTo(before.value(name) + more));
+    }
+
+    @Test
+    void readsAndFailuresAreMeasured() {
+        etcdctl("get", "absent");
+        etcdctl("endpoint", "hashkv");
+        for (String refused :
+                List.of("get k --rev=99999", "put k v --lease=1", "member promote 1")) {
+            assertThat(Etcdctl.of(single, 0).run(refused.split(" ")).exit()).isNotZero();
+        }
+
+        awaitPositive(
+                single,
+                0,
+                "etcd_server_range_duration_seconds_sum{success=\"true\"}",
+                "etcd_server_range_duration_seconds_sum{success=\"false\"}",
+                "etcd_server_request_duration_seconds_sum{success=\"true\",type=\"Range\"}",
+                "etcd_server_apply_duration_seconds_sum{op=\"Put\",success=\"false\",version=\"v3\"}",
+                "etcd_server_learner_promote_failures",
+                "etcd_mvcc_hash_rev_duration_seconds_sum",
+                "etcd_mvcc_db_open_read_transactions",
+                "etcd_disk_wal_write_duration_seconds_sum");
+    }
+
+    @Test
+    void aPlainPeerPortNamesTheMembers() {
+        String url =
+                "http://%s:%d/members".formatted(single.node(0).host(), single.node(0).raftPort());
+
+        Await.until(
+                "the client URL is listed",
+                LIMIT,
+                () -> Http.get(url).body().contains(single.clientUrl(0)));
     }
 
     @Test

@@ -14,14 +14,20 @@ import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,7 +55,7 @@ class TelemetryTest {
                     for (int i = 0; i < lattice.size(); i++) {
                         Scrape seen = scrape(i);
                         if (seen.value("lattice_lin_bound_can_linearize") != 1
-                                || seen.value("lattice_kv_revision{tenant=\"default\",}") < 4) {
+                                || seen.value("lattice_kv_revision{tenant=\"default\"}") < 4) {
                             return false;
                         }
                     }
@@ -132,15 +138,15 @@ class TelemetryTest {
     @Test
     void theNumbersAreTrue() {
         Scrape seen = scrape(leader);
-        String put = "operation=\"put\",";
+        String put = "operation=\"put\"";
 
         assertThat(seen.value("lattice_adapter_etcd_requests_total{" + put + "}"))
                 .isGreaterThanOrEqualTo(2);
         assertThat(
                         seen.value(
-                                "lattice_adapter_etcd_errors_total{"
+                                "lattice_adapter_etcd_errors_total{code=\"INVALID_ARGUMENT\","
                                         + put
-                                        + "code=\"INVALID_ARGUMENT\",}"))
+                                        + "}"))
                 .isGreaterThanOrEqualTo(1);
         assertThat(seen.value("etcd_server_is_leader")).isEqualTo(1);
         assertThat(seen.value("etcd_mvcc_put_total")).isGreaterThanOrEqualTo(lattice.size());
@@ -153,7 +159,7 @@ class TelemetryTest {
                 assertThat(
                                 seen.samples()
                                         .get(
-                                                "lattice_replication_lag_entries{peer=\"%s\",}"
+                                                "lattice_replication_lag_entries{peer=\"%s\"}"
                                                         .formatted(lattice.node(i).name())))
                         .isNotNull()
                         .isBetween(0.0, 10.0);
@@ -199,7 +205,7 @@ class TelemetryTest {
     }
 
     @Test
-    void etcdsNamesHaveEtcdsTypesAndLabels() {
+    void etcdsNamesHaveEtcdsTypesAndLabels() throws IOException {
         TestCluster etcd = CLUSTERS.plain("etcd", new EtcdKind(false), 3);
         work(etcd, 0);
         etcd.kill(1);
@@ -222,10 +228,11 @@ class TelemetryTest {
 
         Map<String, String> shared = new TreeMap<>(ours.types());
         shared.keySet().removeIf(name -> !name.matches("(etcd|grpc)_.*"));
-        // Counters that don't end in "_total" have no type here.
-        shared.values().removeIf("untyped"::equals);
         shared.keySet().removeIf(name -> isUnseen(name, theirs));
         assertThat(theirs.types()).containsAllEntriesOf(shared);
+        assertThat(theirs.types().keySet())
+                .filteredOn(name -> !ours.types().containsKey(name))
+                .allMatch(listedAsMissing());
         Set<String> names = AlertsAndBoard.namesIn(ours.names(), "etcd_", "grpc_");
         names.removeIf(name -> isUnseen(name, theirs));
         for (String name : names) {
@@ -241,9 +248,31 @@ class TelemetryTest {
                         "etcd_snap_db_fsync_duration_seconds_bucket",
                         "etcd_snap_db_save_total_duration_seconds_bucket",
                         "etcd_snap_fsync_duration_seconds_bucket",
+                        "etcd_server_request_duration_seconds_bucket",
+                        "etcd_server_range_duration_seconds_bucket",
+                        "etcd_server_apply_duration_seconds_bucket",
+                        "etcd_disk_wal_write_duration_seconds_bucket",
+                        "etcd_mvcc_hash_duration_seconds_bucket",
+                        "etcd_mvcc_hash_rev_duration_seconds_bucket",
+                        "etcd_debugging_lease_ttl_total_bucket",
                         "grpc_server_handling_seconds_bucket")) {
             assertThat(ours.bounds(histogram)).isEqualTo(theirs.bounds(histogram)).isNotEmpty();
         }
+    }
+
+    /// Matches the names in the manual's table of the metrics that Lattice does not export.
+    private static Predicate<String> listedAsMissing() throws IOException {
+        String names =
+                Files.readAllLines(Tools.root().resolve("docs/monitoring.md")).stream()
+                        .dropWhile(line -> !line.equals("| Metric | Reason |"))
+                        .takeWhile(line -> !line.isEmpty())
+                        .flatMap(line ->
+                                Pattern.compile("`(.+?)`")
+                                        .matcher(line.split("\\|", -1)[1])
+                                        .results())
+                        .map(name -> name.group(1).replace("*", ".*"))
+                        .collect(Collectors.joining("|"));
+        return Pattern.compile(names).asMatchPredicate();
     }
 
     /// Returns whether etcd has not shown a metric because its event has not happened yet.

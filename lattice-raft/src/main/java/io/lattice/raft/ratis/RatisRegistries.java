@@ -7,6 +7,7 @@ import com.codahale.metrics.SlidingWindowReservoir;
 import com.codahale.metrics.Timer;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.metrics.LibraryMetrics;
+import io.lattice.statemachine.metrics.ExponentialHistogram;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,12 +31,14 @@ import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
 /// Stores Ratis' metrics in Dropwizard registries. Ratis discovers this class as a service provider
-/// and creates one instance per process. The log's fsync durations are also recorded in histogram
+/// and creates one instance per process. The log's write and fsync durations are also recorded in
 /// buckets, which Dropwizard's timers lack. Thread-safe.
 public final class RatisRegistries extends MetricRegistries {
     private static final String LOG_WORKER = "log_worker";
     private static final String LOG_APPENDER = "log_appender";
     private static final String SYNC_TIME = "syncTime";
+    private static final String FLUSH_TIME = "flushTime";
+    private static final String WRITE_TIME = "writelogExecutionTime";
 
     /// The number of recent durations from which a timer computes its quantiles. Ratis records
     /// about a dozen durations for each entry, and Dropwizard's default reservoir would keep them
@@ -163,6 +167,10 @@ public final class RatisRegistries extends MetricRegistries {
         private final MetricRegistry metrics = new MetricRegistry();
         private final DurationHistogram syncs = DurationHistogram.ofDisk();
 
+        /// The duration of the flush with which the current write ended, or 0. Confined to the log
+        /// writer thread.
+        private long flushNanos;
+
         Registry(MetricRegistryInfo info) {
             this.info = info;
         }
@@ -188,9 +196,19 @@ public final class RatisRegistries extends MetricRegistries {
         @Override
         public Timekeeper timer(String name) {
             Timer timer = metrics.timer(name, () -> new Timer(new SlidingWindowReservoir(SAMPLES)));
-            return name.equals(SYNC_TIME) && info.getMetricsComponentName().equals(LOG_WORKER)
-                    ? () -> new SyncContext(timer, syncs, System.nanoTime())
-                    : () -> timer.time()::stop;
+            LongConsumer further =
+                    switch (info.getMetricsComponentName().equals(LOG_WORKER) ? name : "") {
+                        case SYNC_TIME -> syncs::record;
+                        case FLUSH_TIME -> nanos -> flushNanos = nanos;
+                        case WRITE_TIME -> this::written;
+                        default -> _ -> {};
+                    };
+            return () -> new TimerContext(timer, further, System.nanoTime());
+        }
+
+        private void written(long nanos) {
+            ExponentialHistogram.LOG_WRITES.record(nanos - flushNanos);
+            flushNanos = 0;
         }
 
         @Override
@@ -219,13 +237,13 @@ public final class RatisRegistries extends MetricRegistries {
         }
     }
 
-    private record SyncContext(Timer timer, DurationHistogram histogram, long beganNanos)
+    private record TimerContext(Timer timer, LongConsumer further, long beganNanos)
             implements Timekeeper.Context {
         @Override
         public long stop() {
             long nanos = System.nanoTime() - beganNanos;
             timer.update(nanos, TimeUnit.NANOSECONDS);
-            histogram.record(nanos);
+            further.accept(nanos);
             return nanos;
         }
     }

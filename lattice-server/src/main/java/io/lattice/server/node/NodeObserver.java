@@ -6,8 +6,6 @@ import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.proto.command.PublishMember;
-import io.lattice.proto.etcdserverpb.AlarmMember;
-import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.metrics.PeerLink;
@@ -36,7 +34,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,8 +41,8 @@ import org.slf4j.LoggerFactory;
 /// Collects a node's current state into a [NodeSnapshot] for the metrics and the status page. A
 /// dedicated thread periodically runs the expensive checks: it probes whether linearizable reads
 /// succeed, asks the other members to respond, and counts the keys of each tenant. A snapshot
-/// contains the latest results of those checks, so they can lag behind its other values. The key
-/// count of a large tenant may be an estimate.
+/// contains the latest results of those checks, and brings the key counts up to date as far as that
+/// is quick. Shortly after a start, the key count of a large tenant may be an estimate.
 final class NodeObserver implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeObserver.class);
     private static final long PROBE_MS = 2_000;
@@ -57,6 +54,10 @@ final class NodeObserver implements AutoCloseable {
     private static final int PROBES_PER_ROUND_TRIP = 5;
 
     private static final long COUNT_MS = 15_000;
+
+    /// After this time, a poll counts only the default tenant's keys. The other tenants keep their
+    /// last counts.
+    private static final long POLL_COUNT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
 
     /// The minimum pause after a key count, as a multiple of the time that the count took.
     private static final int COUNT_PAUSE_FACTOR = 200;
@@ -269,17 +270,21 @@ final class NodeObserver implements AutoCloseable {
         StateStore store = group.raft().store();
         try (ReadView view = store.view()) {
             for (Tenant tenant : tenants.get().of(group.name())) {
-                KeyReader reader = view.keyspace(tenant.keyspace());
-                long revision = reader.revision();
-                Counted last = counted.get(tenant.name());
-                if (last == null || last.revision() != revision) {
-                    long keys = count(store, view, tenant);
-                    counted.put(
-                            tenant.name(),
-                            new Counted(view.knowsCounts() ? revision : PERHAPS_ESTIMATED, keys));
-                }
+                countIfChanged(store, view, tenant);
             }
         }
+    }
+
+    private void countIfChanged(StateStore store, ReadView view, Tenant tenant) {
+        long revision = view.revision(tenant.keyspace());
+        counted.compute(
+                tenant.name(),
+                (_, last) ->
+                        last != null && last.revision() == revision
+                                ? last
+                                : new Counted(
+                                        view.knowsCounts() ? revision : PERHAPS_ESTIMATED,
+                                        count(store, view, tenant)));
     }
 
     /// Counts a tenant's keys. Shortly after startup the store does not know its counts, so the
@@ -315,6 +320,7 @@ final class NodeObserver implements AutoCloseable {
     /// Returns the node's current state. While a group installs a snapshot from its leader, the
     /// last known storage figures of that group are reported.
     NodeSnapshot poll() {
+        long countUntilNanos = System.nanoTime() + POLL_COUNT_NANOS_MAX;
         List<NodeSnapshot.Group> looked = new ArrayList<>();
         List<NodeSnapshot.Tenant> held = new ArrayList<>();
         long bytes = 0;
@@ -325,7 +331,7 @@ final class NodeObserver implements AutoCloseable {
         int watchStreams = 0;
         WatchCensus watchers = WatchCensus.NONE;
         for (HostedGroup group : groups.all()) {
-            Stored stored = stored(group);
+            Stored stored = stored(group, countUntilNanos);
             looked.add(
                     new NodeSnapshot.Group(
                             group.name(),
@@ -423,10 +429,17 @@ final class NodeObserver implements AutoCloseable {
                         .toList());
     }
 
-    private Stored stored(HostedGroup group) {
+    private Stored stored(HostedGroup group, long countUntilNanos) {
         try {
             StateStore store = group.raft().store();
             try (ReadView view = store.view()) {
+                for (Tenant tenant : tenants.get().of(group.name())) {
+                    if (view.knowsCounts()
+                            && (System.nanoTime() - countUntilNanos < 0
+                                    || tenant.name().equals(config.tenants().defaultTenant()))) {
+                        countIfChanged(store, view, tenant);
+                    }
+                }
                 lastStored.put(
                         group.name(),
                         new Stored(
@@ -455,19 +468,9 @@ final class NodeObserver implements AutoCloseable {
                 last == null ? 0 : last.keys(),
                 tenant.meter().throttled(),
                 view.keyspaces().get(tenant.keyspace()).markedSecond(),
-                alarms(view.alarms(tenant.keyspace())),
+                view.auth(tenant.keyspace()).revision(),
+                view.alarms(tenant.keyspace()),
                 BackupStates.of(new HostedTenant(tenant, group.raft()), config.backup(), imports));
-    }
-
-    private static Map<String, Long> alarms(List<AlarmMember> standing) {
-        return Stream.of(AlarmType.NOSPACE, AlarmType.CORRUPT)
-                .collect(
-                        Collectors.toMap(
-                                Enum::name,
-                                type ->
-                                        standing.stream()
-                                                .filter(alarm -> alarm.getAlarm() == type)
-                                                .count()));
     }
 
     @Override

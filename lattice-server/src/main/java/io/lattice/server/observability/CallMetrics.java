@@ -1,17 +1,22 @@
 package io.lattice.server.observability;
 
+import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
+import io.lattice.gateway.wire.GoneClients;
 import io.lattice.gateway.wire.PackedMessages;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.ClusterGrpc;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.statemachine.metrics.Timings;
 import io.prometheus.client.Collector;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,6 +28,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Records the metrics of gRPC calls on the client port: counts, status codes, durations and bytes.
 /// As a server stream tracer it sees every call, including calls to unknown methods. It runs on the
@@ -108,6 +114,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         private final LongAdder sent = new LongAdder();
         private final LongAdder[] handled = new LongAdder[CODES.length];
         private final DurationHistogram durations = DurationHistogram.ofRequests();
+        private final Timings timings = Timings.ofRequests();
 
         Method(String service, String name, MethodDescriptor.MethodType type, boolean waits) {
             this.service = service;
@@ -130,6 +137,19 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
             return name.replaceAll("([a-z])([A-Z])", "$1_$2").toLowerCase(Locale.ROOT);
         }
 
+        /// Returns the method's `type` in etcd's histogram of requests, or null if it has none.
+        private @Nullable String requestType() {
+            if (service.equals(AuthGrpc.SERVICE_NAME)) {
+                return name.startsWith("Auth") ? name : "Auth" + name;
+            }
+            return switch (name) {
+                case "Range", "Put", "DeleteRange", "Txn", "LeaseGrant", "LeaseRevoke", "Alarm" ->
+                        name;
+                case "Compact" -> "Compaction";
+                default -> null;
+            };
+        }
+
         /// Returns whether the method belongs to etcd's API. Unknown methods count as etcd's.
         private boolean isEtcd() {
             return !service.startsWith("grpc.") && !service.startsWith("lattice.");
@@ -142,11 +162,17 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         private final Method method;
         private final Metadata headers;
         private final long beganNanos = System.nanoTime();
+        private Attributes connection = Attributes.EMPTY;
 
         CallTracer(String fullName, Method method, Metadata headers) {
             this.fullName = fullName;
             this.method = method;
             this.headers = headers;
+        }
+
+        @Override
+        public void serverCallStarted(ServerCallInfo<?, ?> call) {
+            connection = call.getAttributes();
         }
 
         @Override
@@ -171,11 +197,12 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
         @Override
         public void streamClosed(Status status) {
-            Status.Code code = status.getCode();
+            Status.Code code = GoneClients.code(status, connection);
             long nanos = System.nanoTime() - beganNanos;
             method.handled[code.value()].increment();
             if (!method.waits) {
                 method.durations.record(nanos);
+                method.timings.of(code == Status.Code.OK).record(nanos);
             }
             listener.ended(fullName, headers, code, nanos, method.waits);
         }
@@ -288,7 +315,49 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
                 "Bytes of responses.",
                 sentBytes.sum());
         versions.collect(families);
+        collectRequests(families);
+        collectPromotions(families);
         collectAdapter(families);
+    }
+
+    private void collectRequests(MetricFamilies families) {
+        MetricFamilies.Family durations =
+                families.labelled(
+                        "etcd_server_request_duration_seconds",
+                        Collector.Type.HISTOGRAM,
+                        "How long requests took.",
+                        "type",
+                        "success");
+        for (Method method : methods.values()) {
+            String type = method.requestType();
+            if (type != null && method.isEtcd()) {
+                durations.add(method.timings, type);
+            }
+        }
+    }
+
+    private void collectPromotions(MetricFamilies families) {
+        Method promote = methods.get(ClusterGrpc.getMemberPromoteMethod().getFullMethodName());
+        if (promote == null) {
+            return;
+        }
+        families.labelled(
+                        "etcd_server_learner_promote_successes",
+                        MetricFamilies.BARE_COUNTER,
+                        "Learners that were promoted through this member.")
+                .add(promote.handled[Status.Code.OK.value()].sum());
+        MetricFamilies.Family failures =
+                families.labelled(
+                        "etcd_server_learner_promote_failures",
+                        MetricFamilies.BARE_COUNTER,
+                        "Promotions that failed, by status code.",
+                        "Reason");
+        for (Status.Code code : CODES) {
+            long count = promote.handled[code.value()].sum();
+            if (code != Status.Code.OK && count > 0) {
+                failures.add(count, goName(code));
+            }
+        }
     }
 
     private void collectAdapter(MetricFamilies families) {

@@ -4,6 +4,7 @@ import io.lattice.gateway.health.HealthChecks;
 import io.lattice.gateway.health.HealthChecks.Check;
 import io.lattice.gateway.health.HealthChecks.Count;
 import io.lattice.gateway.health.HealthChecks.Probe;
+import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.raft.connections.OpenFiles;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.observability.NodeSnapshot.Consensus;
@@ -81,11 +82,15 @@ final class EtcdMetrics {
     }
 
     private static void health(MetricFamilies families, HealthChecks checks) {
-        // Not typed as counters, because the Prometheus library would append "_total".
-        families.labelled("etcd_server_health_success", Collector.Type.UNKNOWN, "/health was true.")
+        families.labelled(
+                        "etcd_server_health_success",
+                        MetricFamilies.BARE_COUNTER,
+                        "/health was true.")
                 .add(checks.health().passed());
         families.labelled(
-                        "etcd_server_health_failures", Collector.Type.UNKNOWN, "/health was false.")
+                        "etcd_server_health_failures",
+                        MetricFamilies.BARE_COUNTER,
+                        "/health was false.")
                 .add(checks.health().failed());
         MetricFamilies.Family last =
                 families.labelled(
@@ -202,6 +207,20 @@ final class EtcdMetrics {
                     "etcd_debugging_mvcc_compact_revision",
                     "Compact revision of the default tenant.",
                     first.compactionFloor());
+            families.gauge(
+                    "etcd_debugging_auth_revision",
+                    "Revision of the default tenant's users and roles.",
+                    first.authRevision());
+            MetricFamilies.Family alarms =
+                    families.labelled(
+                            "etcd_debugging_server_alarms",
+                            Collector.Type.GAUGE,
+                            "1: a member has this alarm for the default tenant.",
+                            "server_id",
+                            "alarm_type");
+            for (AlarmMember alarm : first.activeAlarms()) {
+                alarms.add(1, Long.toHexString(alarm.getMemberID()), alarm.getAlarm().name());
+            }
         }
     }
 }

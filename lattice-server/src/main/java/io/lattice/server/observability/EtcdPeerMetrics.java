@@ -118,17 +118,16 @@ final class EtcdPeerMetrics {
                         Collector.Type.GAUGE,
                         "Transfers of snapshots in progress.",
                         label);
-        // Not typed as counters, because the Prometheus library would append "_total".
         Family succeeded =
                 families.labelled(
                         name + "_success",
-                        Collector.Type.UNKNOWN,
+                        MetricFamilies.BARE_COUNTER,
                         "Transfers of snapshots that completed.",
                         label);
         Family failed =
                 families.labelled(
                         name + "_failures",
-                        Collector.Type.UNKNOWN,
+                        MetricFamilies.BARE_COUNTER,
                         "Transfers of snapshots that broke off.",
                         label);
         Family durations =

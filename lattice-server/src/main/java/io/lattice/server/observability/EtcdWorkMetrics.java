@@ -1,7 +1,10 @@
 package io.lattice.server.observability;
 
 import io.lattice.statemachine.metrics.Activity;
+import io.lattice.statemachine.metrics.CommandTimer;
 import io.lattice.statemachine.metrics.Count;
+import io.lattice.statemachine.metrics.ExponentialHistogram;
+import io.lattice.statemachine.metrics.Timings;
 import io.prometheus.client.Collector;
 import java.util.concurrent.TimeUnit;
 
@@ -10,6 +13,7 @@ final class EtcdWorkMetrics {
     private EtcdWorkMetrics() {}
 
     static void add(MetricFamilies families) {
+        store(families);
         leases(families);
         consensus(families);
         compactions(families);
@@ -20,7 +24,50 @@ final class EtcdWorkMetrics {
                 Count.WATCH_EVENTS.sum());
     }
 
+    private static void store(MetricFamilies families) {
+        MetricFamilies.Family applies =
+                families.labelled(
+                        "etcd_server_apply_duration_seconds",
+                        Collector.Type.HISTOGRAM,
+                        "How long commands took to be applied.",
+                        "version",
+                        "op",
+                        "success");
+        CommandTimer.forEach((operation, timings) -> applies.add(timings, "v3", operation));
+        families.labelled(
+                        "etcd_server_range_duration_seconds",
+                        Collector.Type.HISTOGRAM,
+                        "How long range requests took to read the store.",
+                        "success")
+                .add(Timings.RANGES);
+        durations(
+                families,
+                "etcd_mvcc_hash_duration_seconds",
+                "How long the hashes of Hash calls took.",
+                Activity.HASH);
+        durations(
+                families,
+                "etcd_mvcc_hash_rev_duration_seconds",
+                "How long the hashes of HashKV calls took.",
+                Activity.HASH_KV);
+        families.gauge(
+                "etcd_debugging_mvcc_total_put_size_in_bytes",
+                "Bytes of the keys and values of the puts applied here.",
+                Count.PUT_BYTES.sum());
+        // Read first, so that the difference is never negative.
+        long freed = Count.STORE_SNAPSHOTS_FREED.sum();
+        families.gauge(
+                "etcd_mvcc_db_open_read_transactions",
+                "Open snapshots of the store.",
+                Count.STORE_SNAPSHOTS_OPENED.sum() - freed);
+    }
+
     private static void leases(MetricFamilies families) {
+        families.labelled(
+                        "etcd_debugging_lease_ttl_total",
+                        Collector.Type.HISTOGRAM,
+                        "TTLs of the granted leases, in seconds.")
+                .add(ExponentialHistogram.LEASE_TTLS);
         families.counter(
                 "etcd_debugging_lease_granted_total",
                 "Leases granted.",
@@ -60,6 +107,11 @@ final class EtcdWorkMetrics {
                 "etcd_disk_wal_write_bytes_total",
                 "Bytes of the committed entries that were written to the Raft log.",
                 Count.LOG_BYTES.sum());
+        families.labelled(
+                        "etcd_disk_wal_write_duration_seconds",
+                        Collector.Type.HISTOGRAM,
+                        "How long entries took to be written to the Raft log, without the flush.")
+                .add(ExponentialHistogram.LOG_WRITES);
     }
 
     private static void compactions(MetricFamilies families) {

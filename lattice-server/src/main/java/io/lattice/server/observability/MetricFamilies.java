@@ -1,12 +1,14 @@
 package io.lattice.server.observability;
 
+import com.google.common.collect.ObjectArrays;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.statemachine.metrics.Activity;
+import io.lattice.statemachine.metrics.ExponentialHistogram;
+import io.lattice.statemachine.metrics.Timings;
 import io.prometheus.client.Collector;
 import io.prometheus.client.Collector.MetricFamilySamples;
 import io.prometheus.client.Collector.MetricFamilySamples.Sample;
-import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -14,6 +16,9 @@ import java.util.stream.Stream;
 /// Builds the metric families of one Prometheus scrape. A family is one metric name with its type,
 /// its help text and the samples for all label values. Used by one thread.
 final class MetricFamilies {
+    /// The type for a counter whose name lacks `_total`, which the library's own type would append.
+    static final Collector.Type BARE_COUNTER = Collector.Type.UNKNOWN;
+
     private final List<Family> families = new ArrayList<>();
 
     List<MetricFamilySamples> toList() {
@@ -37,8 +42,8 @@ final class MetricFamilies {
         labelled(name, Collector.Type.HISTOGRAM, help).add(reading);
     }
 
-    /// Adds a family whose samples are distinguished by labels. A family without samples exports
-    /// only its name and type.
+    /// Adds a family whose samples are distinguished by labels. A family without samples is not
+    /// exported.
     Family labelled(String name, Collector.Type type, String help, String... labels) {
         Family family = new Family(name, type, help, List.of(labels));
         families.add(family);
@@ -69,7 +74,7 @@ final class MetricFamilies {
         private String bound(double seconds) {
             return name.startsWith("lattice_")
                     ? Double.toString(seconds)
-                    : BigDecimal.valueOf(seconds).stripTrailingZeros().toPlainString();
+                    : MetricsText.number(seconds);
         }
 
         /// Adds a sample. Like every Prometheus value, it is exact only up to 2^53.
@@ -97,6 +102,27 @@ final class MetricFamilies {
                             runs.cumulative(),
                             runs.total().toNanos() / nanosPerUnit),
                     labelValues);
+        }
+
+        void add(ExponentialHistogram histogram, String... labelValues) {
+            add(
+                    new DurationHistogram.Reading(
+                            histogram.boundsSeconds(),
+                            histogram.cumulative(),
+                            histogram.sumSeconds()),
+                    labelValues);
+        }
+
+        /// Adds the successes and the failures, each only once there is one, as in etcd. The family's
+        /// last label must be `success`.
+        void add(Timings timings, String... labelValues) {
+            for (boolean success : List.of(false, true)) {
+                if (timings.of(success).cumulative().getLast() > 0) {
+                    add(
+                            timings.of(success),
+                            ObjectArrays.concat(labelValues, Boolean.toString(success)));
+                }
+            }
         }
 
         void add(DurationHistogram histogram, String... labelValues) {

@@ -1,12 +1,16 @@
 package io.lattice.server.observability;
 
 import io.lattice.cp.cache.CacheState;
+import io.lattice.proto.etcdserverpb.AlarmMember;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a node at one instant, as shown by the metrics and the status page. It is unrelated
@@ -190,7 +194,7 @@ public record NodeSnapshot(
     /// @param keys the number of keys at the last count
     /// @param throttled the number of calls rejected since startup because the tenant exceeded its
     ///     quota
-    /// @param alarms the number of active alarms for each alarm type
+    /// @param authRevision the revision of its users and roles
     /// @param changedSecond when it was last written to, in seconds since 1970, or 0
     public record Tenant(
             String name,
@@ -199,10 +203,23 @@ public record NodeSnapshot(
             long keys,
             long throttled,
             long changedSecond,
-            Map<String, Long> alarms,
+            long authRevision,
+            List<AlarmMember> activeAlarms,
             BackupState backup) {
         public Tenant {
-            alarms = Map.copyOf(alarms);
+            activeAlarms = List.copyOf(activeAlarms);
+        }
+
+        /// Returns the number of active alarms for each alarm type.
+        public Map<String, Long> alarms() {
+            return Stream.of(AlarmType.NOSPACE, AlarmType.CORRUPT)
+                    .collect(
+                            Collectors.toMap(
+                                    Enum::name,
+                                    type ->
+                                            activeAlarms.stream()
+                                                    .filter(alarm -> alarm.getAlarm() == type)
+                                                    .count()));
         }
     }
 }

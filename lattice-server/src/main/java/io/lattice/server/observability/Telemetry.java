@@ -12,8 +12,7 @@ import io.prometheus.client.hotspot.StandardExports;
 import io.prometheus.client.hotspot.ThreadExports;
 import io.prometheus.client.hotspot.VersionInfoExports;
 import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -78,13 +77,7 @@ public final class Telemetry implements AutoCloseable {
 
     /// Returns all metrics in the Prometheus text format.
     public String exposition() {
-        StringWriter text = new StringWriter();
-        try {
-            TextFormat.write004(text, registry.metricFamilySamples());
-        } catch (IOException e) {
-            throw new UncheckedIOException("a string can't be written", e);
-        }
-        return text.toString();
+        return MetricsText.of(Collections.list(registry.metricFamilySamples()));
     }
 
     /// Returns the number of the first plain-text port.

@@ -1,7 +1,9 @@
 package io.lattice.server.observability;
 
+import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.lattice.gateway.http.ContentEncoding;
 import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.http.HttpReply;
 import io.netty.handler.codec.http.HttpMethod;
@@ -10,7 +12,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -137,31 +139,32 @@ final class TelemetryServer implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IllegalStateException("a response must not complete exceptionally", e);
         }
-        answer(
-                exchange,
-                reply.status().code(),
-                reply.contentType(),
-                reply.body().toStringUtf8(),
-                head);
+        answer(exchange, reply.status().code(), reply.contentType(), reply.body(), head);
         return true;
     }
 
     private void answer(HttpExchange exchange, Page page, boolean head) throws IOException {
-        String text;
+        ByteString body;
         try {
-            text = make(page);
+            body = make(page, exchange);
         } catch (RuntimeException e) {
             LOG.warn("{} can't be made", exchange.getRequestURI(), e);
             answer(exchange, 500, "text/plain; charset=utf-8", "this page can't be made\n", head);
             return;
         }
-        answer(exchange, 200, page.contentType(), text, head);
+        answer(exchange, 200, page.contentType(), body, head);
     }
 
-    private String make(Page page) {
+    private ByteString make(Page page, HttpExchange exchange) {
         making.lock();
         try {
-            return page.text().get();
+            ByteString body = ByteString.copyFromUtf8(page.text().get());
+            if (!ContentEncoding.acceptsGzip(
+                    exchange.getRequestHeaders().getOrDefault("Accept-Encoding", List.of()))) {
+                return body;
+            }
+            exchange.getResponseHeaders().set("Content-Encoding", ContentEncoding.GZIP);
+            return ContentEncoding.gzip(body);
         } finally {
             making.unlock();
         }
@@ -170,7 +173,12 @@ final class TelemetryServer implements AutoCloseable {
     private static void answer(
             HttpExchange exchange, int status, String contentType, String text, boolean head)
             throws IOException {
-        byte[] body = text.getBytes(StandardCharsets.UTF_8);
+        answer(exchange, status, contentType, ByteString.copyFromUtf8(text), head);
+    }
+
+    private static void answer(
+            HttpExchange exchange, int status, String contentType, ByteString body, boolean head)
+            throws IOException {
         exchange.getResponseHeaders().set("Content-Type", contentType);
         exchange.getResponseHeaders().set("Cache-Control", "no-store");
         exchange.getResponseHeaders().set("X-Content-Type-Options", "nosniff");
@@ -178,10 +186,10 @@ final class TelemetryServer implements AutoCloseable {
                 .set(
                         "Content-Security-Policy",
                         "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; connect-src 'self'; img-src data:; frame-ancestors 'none'");
-        exchange.sendResponseHeaders(status, head ? -1 : body.length);
+        exchange.sendResponseHeaders(status, head ? -1 : body.size());
         if (!head) {
             try (OutputStream out = exchange.getResponseBody()) {
-                out.write(body);
+                body.writeTo(out);
             }
         }
     }

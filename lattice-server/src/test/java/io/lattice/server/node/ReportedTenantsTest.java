@@ -2,17 +2,28 @@ package io.lattice.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.proto.etcdserverpb.AlarmMember;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.NodeSnapshot;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ReportedTenantsTest {
-    private static NodeSnapshot.Tenant tenant(String name, long changedSecond, long alarms) {
+    private static NodeSnapshot.Tenant tenant(String name, long changedSecond, int alarms) {
         return new NodeSnapshot.Tenant(
-                name, 1, 0, 0, 0, changedSecond, Map.of("NOSPACE", alarms), new BackupState.Off());
+                name,
+                1,
+                0,
+                0,
+                0,
+                changedSecond,
+                1,
+                Collections.nCopies(
+                        alarms, AlarmMember.newBuilder().setAlarm(AlarmType.NOSPACE).build()),
+                new BackupState.Off());
     }
 
     @Test

@@ -3,6 +3,8 @@ package io.lattice.server.observability;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.gateway.health.NodeHealth;
 import io.lattice.gateway.http.HealthEndpoints;
+import io.lattice.proto.etcdserverpb.AlarmMember;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
@@ -85,7 +87,12 @@ final class Snapshots {
                                 5,
                                 1,
                                 0,
-                                Map.of("CORRUPT", 1L),
+                                3,
+                                List.of(
+                                        AlarmMember.newBuilder()
+                                                .setMemberID(0xa1)
+                                                .setAlarm(AlarmType.CORRUPT)
+                                                .build()),
                                 new BackupState.Off())),
                 1,
                 6,

@@ -95,15 +95,15 @@ class TelemetryPortTest {
 
         assertThat(metrics.lines())
                 .contains(
-                        "lattice_adapter_etcd_requests_total{operation=\"put\",} 1.0",
-                        "lattice_adapter_etcd_requests_total{operation=\"delete_range\",} 1.0",
-                        "lattice_adapter_etcd_requests_total{operation=\"unknown\",} 1.0",
-                        "lattice_adapter_etcd_errors_total{operation=\"delete_range\",code=\"UNAVAILABLE\",} 1.0",
-                        "lattice_adapter_etcd_errors_total{operation=\"watch\",code=\"CANCELLED\",} 1.0",
-                        "lattice_adapter_etcd_request_duration_seconds_count{operation=\"put\",} 1.0",
-                        "grpc_server_handled_total{grpc_service=\"etcdserverpb.KV\",grpc_method=\"Put\",grpc_type=\"unary\",grpc_code=\"OK\",} 1.0",
-                        "grpc_server_handled_total{grpc_service=\"etcdserverpb.Watch\",grpc_method=\"Watch\",grpc_type=\"bidi_stream\",grpc_code=\"Canceled\",} 1.0",
-                        "etcd_server_proposals_failed_total 1.0");
+                        "lattice_adapter_etcd_requests_total{operation=\"put\"} 1",
+                        "lattice_adapter_etcd_requests_total{operation=\"delete_range\"} 1",
+                        "lattice_adapter_etcd_requests_total{operation=\"unknown\"} 1",
+                        "lattice_adapter_etcd_errors_total{code=\"UNAVAILABLE\",operation=\"delete_range\"} 1",
+                        "lattice_adapter_etcd_errors_total{code=\"CANCELLED\",operation=\"watch\"} 1",
+                        "lattice_adapter_etcd_request_duration_seconds_count{operation=\"put\"} 1",
+                        "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1",
+                        "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 1",
+                        "etcd_server_proposals_failed_total 1");
         assertThat(metrics)
                 .doesNotContain("made.Up")
                 .doesNotContain("request_duration_seconds_count{operation=\"watch\"");
@@ -117,7 +117,7 @@ class TelemetryPortTest {
 
         assertThat(get("/metrics").body())
                 .contains(
-                        "grpc_server_handled_total{grpc_service=\"lattice.admin.v1.Admin\",grpc_method=\"RequestBackup\",grpc_type=\"unary\",grpc_code=\"FailedPrecondition\",} 1.0")
+                        "grpc_server_handled_total{grpc_code=\"FailedPrecondition\",grpc_method=\"RequestBackup\",grpc_service=\"lattice.admin.v1.Admin\",grpc_type=\"unary\"} 1")
                 .doesNotContain("FAILED_PRECONDITION", "request_backup");
         assertThat(calls.totals().errors()).isZero();
     }
@@ -126,22 +126,24 @@ class TelemetryPortTest {
     void theNodeShowsInMetrics() throws Exception {
         assertThat(get("/metrics").body().lines())
                 .contains(
-                        "lattice_kv_revision{tenant=\"default\",} 42.0",
-                        "lattice_kv_compaction_floor_revision{tenant=\"default\",} 40.0",
-                        "lattice_alarms{tenant=\"default\",alarm=\"CORRUPT\",} 1.0",
-                        "lattice_cp_cache_state 2.0",
+                        "lattice_kv_revision{tenant=\"default\"} 42",
+                        "lattice_kv_compaction_floor_revision{tenant=\"default\"} 40",
+                        "lattice_alarms{alarm=\"CORRUPT\",tenant=\"default\"} 1",
+                        "lattice_cp_cache_state 2",
                         "lattice_cp_cache_age_seconds 12.5",
-                        "lattice_replication_lag_entries{peer=\"n2\",} 7.0",
-                        "lattice_quota_throttled_total{tenant=\"default\",} 1.0",
-                        "lattice_leader_changes_total 2.0",
+                        "lattice_replication_lag_entries{peer=\"n2\"} 7",
+                        "lattice_quota_throttled_total{tenant=\"default\"} 1",
+                        "lattice_leader_changes_total 2",
                         "# TYPE etcd_server_proposals_committed_total gauge",
-                        "etcd_server_proposals_committed_total 99.0",
-                        "etcd_server_id{server_id=\"a0\",} 1.0",
-                        "etcd_cluster_version{cluster_version=\"3.7\",} 1.0",
-                        "etcd_network_known_peers{Local=\"a0\",Remote=\"a1\",} 1.0",
-                        "etcd_mvcc_put_total 5.0",
-                        "etcd_mvcc_delete_total 3.0",
-                        "etcd_mvcc_txn_total 1.0");
+                        "etcd_server_proposals_committed_total 99",
+                        "etcd_server_id{server_id=\"a0\"} 1",
+                        "etcd_cluster_version{cluster_version=\"3.7\"} 1",
+                        "etcd_network_known_peers{Local=\"a0\",Remote=\"a1\"} 1",
+                        "etcd_mvcc_put_total 5",
+                        "etcd_debugging_auth_revision 3",
+                        "etcd_debugging_server_alarms{alarm_type=\"CORRUPT\",server_id=\"a1\"} 1",
+                        "etcd_mvcc_delete_total 3",
+                        "etcd_mvcc_txn_total 1");
     }
 
     @Test
@@ -151,16 +153,16 @@ class TelemetryPortTest {
 
         assertThat(get("/metrics").body().lines())
                 .contains(
-                        "etcd_network_peer_sent_bytes_total{To=\"a1\",} 7.0",
-                        "etcd_network_peer_received_bytes_total{From=\"a1\",} 8.0",
-                        "etcd_network_peer_sent_failures_total{To=\"a1\",} 9.0",
-                        "etcd_network_peer_round_trip_time_seconds_bucket{To=\"a1\",le=\"0.0001\",}"
-                                + " 0.0",
-                        "lattice_wal_fsync_duration_seconds_bucket{le=\"2.5E-4\",} 0.0",
-                        "lattice_wal_fsync_duration_seconds_bucket{le=\"5.0E-4\",} 1.0",
-                        "lattice_wal_fsync_duration_seconds_bucket{le=\"8.192\",} 1.0",
-                        "lattice_wal_fsync_duration_seconds_bucket{le=\"+Inf\",} 2.0",
-                        "lattice_wal_fsync_duration_seconds_count 2.0",
+                        "etcd_network_peer_sent_bytes_total{To=\"a1\"} 7",
+                        "etcd_network_peer_received_bytes_total{From=\"a1\"} 8",
+                        "etcd_network_peer_sent_failures_total{To=\"a1\"} 9",
+                        "etcd_network_peer_round_trip_time_seconds_bucket{To=\"a1\",le=\"0.0001\"}"
+                                + " 0",
+                        "lattice_wal_fsync_duration_seconds_bucket{le=\"2.5E-4\"} 0",
+                        "lattice_wal_fsync_duration_seconds_bucket{le=\"5.0E-4\"} 1",
+                        "lattice_wal_fsync_duration_seconds_bucket{le=\"8.192\"} 1",
+                        "lattice_wal_fsync_duration_seconds_bucket{le=\"+Inf\"} 2",
+                        "lattice_wal_fsync_duration_seconds_count 2",
                         "lattice_wal_fsync_duration_seconds_sum 20.0005");
     }
 
@@ -173,11 +175,11 @@ class TelemetryPortTest {
         String metrics = get("/metrics").body();
 
         assertThat(metrics)
-                .contains("ratis_log_appender_follower_next_index{peer=\"n2\",} 3.0")
-                .contains("ratis_log_appender_sent2_peers_rpcs 1.0")
-                .contains("ratis_log_appender_latency_count{peer=\"n2\",} 1.0")
-                .contains("ratis_log_worker_latency_count{group=\"0A\",peer=\"n2\",} 1.0")
-                .contains("ratis_log_worker_latency_count{group=\"0B\",peer=\"n2\",} 1.0");
+                .contains("ratis_log_appender_follower_next_index{peer=\"n2\"} 3")
+                .contains("ratis_log_appender_sent2_peers_rpcs 1")
+                .contains("ratis_log_appender_latency_count{peer=\"n2\"} 1")
+                .contains("ratis_log_worker_latency_count{group=\"0A\",peer=\"n2\"} 1")
+                .contains("ratis_log_worker_latency_count{group=\"0B\",peer=\"n2\"} 1");
     }
 
     @Test
@@ -217,12 +219,12 @@ class TelemetryPortTest {
 
         assertThat(get("/metrics").body().lines())
                 .contains(
-                        "etcd_server_health_success 1.0",
-                        "etcd_server_health_failures 1.0",
-                        "etcd_server_healthcheck{type=\"livez\",name=\"serializable_read\",} 1.0",
-                        "etcd_server_healthcheck{type=\"readyz\",name=\"linearizable_read\",} 0.0",
-                        "etcd_server_healthchecks_total{type=\"livez\",name=\"serializable_read\",status=\"success\",} 2.0",
-                        "etcd_server_healthchecks_total{type=\"readyz\",name=\"linearizable_read\",status=\"error\",} 1.0");
+                        "etcd_server_health_success 1",
+                        "etcd_server_health_failures 1",
+                        "etcd_server_healthcheck{name=\"serializable_read\",type=\"livez\"} 1",
+                        "etcd_server_healthcheck{name=\"linearizable_read\",type=\"readyz\"} 0",
+                        "etcd_server_healthchecks_total{name=\"serializable_read\",status=\"success\",type=\"livez\"} 2",
+                        "etcd_server_healthchecks_total{name=\"linearizable_read\",status=\"error\",type=\"readyz\"} 1");
     }
 
     @Test
@@ -241,8 +243,8 @@ class TelemetryPortTest {
         assertThat(ended).last().asString().isEqualTo("v3lockpb.Lock/Unlock OK");
 
         assertThat(get("/metrics").body())
-                .contains("request_duration_seconds_count{operation=\"unlock\",} 1.0")
-                .contains("lattice_adapter_etcd_requests_total{operation=\"lock\",} 1.0")
+                .contains("request_duration_seconds_count{operation=\"unlock\"} 1")
+                .contains("lattice_adapter_etcd_requests_total{operation=\"lock\"} 1")
                 .doesNotContain("request_duration_seconds_count{operation=\"lock\"")
                 .doesNotContain("request_duration_seconds_count{operation=\"campaign\"")
                 .doesNotContain("request_duration_seconds_count{operation=\"observe\"");

@@ -154,7 +154,7 @@ final class CommandApplier {
             case Outcome.Applied _, Outcome.Unanswered _ -> txn.commit();
             case Outcome.Refused _ -> txn.abort();
         }
-        return wantsOutcome ? outcome : null;
+        return wantsOutcome || outcome instanceof Outcome.Refused ? outcome : null;
     }
 
     private Outcome compact(EntryBatch batch, int keyspace, CompactionRequest request) {

@@ -8,6 +8,7 @@ import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.count.KeyCounts;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.lease.Lessor;
+import io.lattice.statemachine.metrics.CommandTimer;
 import io.lattice.statemachine.mvcc.Change;
 import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.mvcc.HeaderCache;
@@ -20,6 +21,7 @@ import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.WriteBuffer;
 import io.lattice.statemachine.txn.Outcome;
+import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.ResponseBudget;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import java.util.ArrayList;
@@ -146,6 +148,11 @@ final class EntryApplier {
         }
     }
 
+    /// Returns whether a command counts as a success. As in etcd, a compacted revision does.
+    private static boolean isSuccess(@Nullable Outcome outcome) {
+        return !(outcome instanceof Outcome.Refused(var refusal)) || refusal == Refusal.COMPACTED;
+    }
+
     /// Returns the index of the last lease clock tick among the commands, or -1 if there is none.
     private static int lastTick(CommandBatch batch) {
         int last = -1;
@@ -239,6 +246,7 @@ final class EntryApplier {
 
         Applied apply(CommandBatch batch, LongPredicate wantsOutcomes) {
             List<List<Outcome>> outcomes = new ArrayList<>(batch.getProposalsCount());
+            CommandTimer timer = new CommandTimer();
             int place = 0;
             for (Proposal proposal : batch.getProposalsList()) {
                 // No client waits for a proposal that an earlier process has partly applied.
@@ -249,6 +257,7 @@ final class EntryApplier {
                     if (place >= done) {
                         writePartIfLarge(place);
                         Outcome outcome = applier.apply(entry, command, position, wanted, room);
+                        timer.ended(command, isSuccess(outcome));
                         if (wanted && outcome != null) {
                             answers.add(outcome);
                         }

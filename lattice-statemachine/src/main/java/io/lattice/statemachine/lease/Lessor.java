@@ -7,6 +7,7 @@ import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.metrics.Count;
+import io.lattice.statemachine.metrics.ExponentialHistogram;
 import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.mvcc.LeaseLinks;
 import io.lattice.statemachine.mvcc.SweepLimits;
@@ -149,6 +150,7 @@ public final class Lessor {
         add(lease);
         store(batch, lease);
         Count.LEASES_GRANTED.increment();
+        ExponentialHistogram.LEASE_TTLS.record(TimeUnit.SECONDS.toNanos(ttlSeconds));
         return true;
     }
 

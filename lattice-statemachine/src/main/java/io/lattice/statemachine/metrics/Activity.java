@@ -16,6 +16,8 @@ public enum Activity {
     /// Writing one batch of a compaction's deletions, during which log entries wait.
     COMPACTION_BATCH(1, 13),
     DEFRAGMENTATION(100, 13),
+    HASH(10, 15),
+    HASH_KV(10, 15),
     /// Streaming a snapshot to a client.
     BACKUP(10, 17),
     CHECKPOINT(1, 14),

@@ -18,6 +18,10 @@ public enum Count {
     WATCH_EVENTS,
     /// Bytes of the committed entries that were appended to the Raft log.
     LOG_BYTES,
+    /// Bytes of the keys and values of the applied puts.
+    PUT_BYTES,
+    STORE_SNAPSHOTS_OPENED,
+    STORE_SNAPSHOTS_FREED,
     SLOW_APPLIES,
     SLOW_READ_INDEXES,
     FAILED_READ_INDEXES,

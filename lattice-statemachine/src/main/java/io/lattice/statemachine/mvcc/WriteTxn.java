@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.lattice.proto.store.Sweep;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.WriteBuffer;
@@ -49,6 +50,7 @@ public final class WriteTxn implements KeyReader {
     private final List<KeyRange> untold = new ArrayList<>(0);
     private int changes;
     private int puts;
+    private long putBytes;
     private long deletions;
 
     WriteTxn(
@@ -129,7 +131,7 @@ public final class WriteTxn implements KeyReader {
                                 RecordCodec.version(old) + 1,
                                 lease,
                                 value);
-        puts++;
+        countPut(key, record);
         change(pending, old, record);
     }
 
@@ -147,8 +149,13 @@ public final class WriteTxn implements KeyReader {
                         new Revision(nextRevision, changes),
                         RecordCodec.version(old) + 1,
                         lease);
-        puts++;
+        countPut(key, record);
         change(pending, old, record);
+    }
+
+    private void countPut(byte[] key, byte[] record) {
+        puts++;
+        putBytes += key.length - KeyCodec.PREFIX_BYTES + RecordCodec.valueBytes(record);
     }
 
     /// Deletes the keys of a range and returns their number. A large deletion is only recorded as a
@@ -314,6 +321,7 @@ public final class WriteTxn implements KeyReader {
     /// were any.
     public void commit() {
         batch.count(puts, deletions);
+        Count.PUT_BYTES.add(putBytes);
         if (changes > 0) {
             batch.committed(batch.timed(begin.atRevision(nextRevision)));
             untold.forEach(batch::leaveUntold);

@@ -1,5 +1,6 @@
 package io.lattice.statemachine.storage;
 
+import io.lattice.statemachine.metrics.Count;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ public final class StoreSnapshot implements StoreReader {
         this.store = store;
         this.snapshot = snapshot;
         this.options = options;
+        Count.STORE_SNAPSHOTS_OPENED.increment();
     }
 
     /// Takes a reference. Returns false if the snapshot is already freed, in which case the caller
@@ -49,6 +51,7 @@ public final class StoreSnapshot implements StoreReader {
                 further.close();
             }
             store.free(snapshot, options);
+            Count.STORE_SNAPSHOTS_FREED.increment();
         } else if (left < 0) {
             throw new IllegalStateException("a snapshot was released more often than acquired");
         }
