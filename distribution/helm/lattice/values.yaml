@@ -8,6 +8,10 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
+# Set this to the previous version's feature level when you upgrade, so that `helm rollback` stays possible
+# (docs/upgrade.md). The value -1 holds nothing.
+heldLevel: -1
+
 # The names of the objects begin with this. The default is the release's name.
 name: ""
 clusterDomain: cluster.local

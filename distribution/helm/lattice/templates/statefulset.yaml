@@ -51,6 +51,9 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: LATTICE_JAVA_OPTS
               value: {{ print (include "lattice.dnsOptions" .) " " .Values.javaOptions | trim | quote }}
+            {{- if and (hasKey .Values "heldLevel") (ge (int .Values.heldLevel) 0) }}
+            - {name: LATTICE_UPGRADE_HELD_LEVEL, value: {{ quote .Values.heldLevel }}}
+            {{- end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: raft, containerPort: 2380}

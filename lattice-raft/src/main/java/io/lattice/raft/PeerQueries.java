@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -29,6 +30,7 @@ public final class PeerQueries {
     private final RaftView view;
     private final PeerSender peers;
     private final Supplier<List<Member>> members;
+    private volatile int allowedLevel;
 
     PeerQueries(RaftView view, PeerSender peers, Supplier<List<Member>> members) {
         this.view = view;
@@ -122,6 +124,41 @@ public final class PeerQueries {
         return CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
                 .completeOnTimeout(null, timeoutNanos, TimeUnit.NANOSECONDS)
                 .thenApply(_ -> Set.copyOf(answered));
+    }
+
+    /// Sets the feature level that this node confirms to [#ifAllAllow]. It is 0 until then.
+    public void allowLevel(int level) {
+        allowedLevel = level;
+    }
+
+    int allowedLevel() {
+        return allowedLevel;
+    }
+
+    /// Runs an action, on any thread, if all other members confirm in time that they allow a feature level.
+    public void ifAllAllow(int level, long timeoutNanos, Runnable action) {
+        long startNanos = System.nanoTime();
+        List<String> others =
+                members.get().stream()
+                        .map(Member::raftId)
+                        .filter(id -> !id.equals(view.raftId()))
+                        .toList();
+        if (others.isEmpty()) {
+            action.run();
+        }
+        AtomicInteger missing = new AtomicInteger(others.size());
+        for (String raftId : others) {
+            peers.probe(
+                    raftId,
+                    reply -> {
+                        if (reply != null
+                                && reply.getProbe().getAllowedLevel() >= level
+                                && System.nanoTime() - startNanos < timeoutNanos
+                                && missing.decrementAndGet() == 0) {
+                            action.run();
+                        }
+                    });
+        }
     }
 
     /// Checks whether a majority of the voters responds.

@@ -90,6 +90,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
     public ProbeReply probe() {
         return formed.get().toBuilder()
                 .setStored(Math.max(0, handle.view().flushedIndex()))
+                .setAllowedLevel(handle.peers().allowedLevel())
                 .build();
     }
 

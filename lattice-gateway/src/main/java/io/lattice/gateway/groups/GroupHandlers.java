@@ -58,7 +58,7 @@ public final class GroupHandlers {
         if (featureLevel < needed) {
             throw Status.UNAVAILABLE
                     .withDescription(
-                            "lattice: found group %s at feature level %d; allowed %d, which it reaches soon after all its members run this version"
+                            "lattice: found group %s at feature level %d; allowed %d, which it reaches soon after all its members run this version without upgrade.held_level"
                                     .formatted(group, featureLevel, needed))
                     .asRuntimeException();
         }

@@ -211,7 +211,7 @@ public final class ClusterCatalog {
     static StatusRuntimeException notUpgraded(String obstacle) {
         return refusal(
                 Status.FAILED_PRECONDITION,
-                "found %s; allowed feature level %d, which the cluster reaches soon after all its nodes run this version"
+                "found %s; allowed feature level %d, which the cluster reaches soon after all its nodes run this version without upgrade.held_level"
                         .formatted(obstacle, FeatureLevel.IDENTITIES));
     }
 
@@ -248,6 +248,9 @@ public final class ClusterCatalog {
             }
             if (node != null && node.getFeatureLevel() < FeatureLevel.IDENTITIES) {
                 return "an older version on node " + id;
+            }
+            if (node != null && node.getHeldBelowIdentities()) {
+                return "a held feature level on node " + id;
             }
         }
         return null;

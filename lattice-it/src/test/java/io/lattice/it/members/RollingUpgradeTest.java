@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.RangeRequest;
@@ -13,6 +14,8 @@ import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A cluster is upgraded node by node while a client writes, to a version that differs by its feature level only. All are killed for it.
-/// One node goes back on the way. Once all are upgraded, the old version refuses to start.
+/// A node goes back while it holds the level, and another after a stop.
+/// Once all are upgraded, the old version refuses to start.
 @Tag("faults")
 class RollingUpgradeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
@@ -47,15 +51,29 @@ class RollingUpgradeTest {
         for (int i : List.of(0, 1, 2)) {
             nodes.awaitReady(i);
         }
+        Await.until(
+                "the cluster has its level",
+                Machines.LIMIT,
+                () -> logs().contains("have feature level " + FeatureLevel.own()));
         try (LightLoad load = new LightLoad(nodes.client(1))) {
-            change(load, 0, newer);
-            change(load, 0, Map.of());
             change(load, 1, newer);
             change(load, 2, newer);
-            nodes.awaitReady(0);
-            assertThat(logs()).doesNotContain(UPGRADED);
-            change(load, 0, newer);
+            Map<String, String> held = new HashMap<>(newer);
+            held.put("LATTICE_UPGRADE_HELD_LEVEL", Integer.toString(FeatureLevel.own()));
+            change(load, 0, held);
+            awaitStatus("held at %d by %s, so".formatted(FeatureLevel.own(), nodes.node(0).name()));
+            change(load, 0, Map.of());
 
+            nodes.process(1).kill();
+            nodes.process(0).kill();
+            nodes.restart(0, newer);
+            nodes.awaitReady(0);
+            awaitStatus("One more failure stops group g1");
+            nodes.restart(1);
+            nodes.awaitReady(1);
+            assertThat(logs()).doesNotContain(UPGRADED);
+
+            change(load, 1, newer);
             Await.until("the upgrade ends", Machines.LIMIT, () -> logs().contains(UPGRADED));
 
             Set<String> acknowledged = Set.copyOf(toList(load.end()));
@@ -82,6 +100,19 @@ class RollingUpgradeTest {
         nodes.awaitReady(index);
         int before = load.count();
         Await.until("the client goes on", Machines.LIMIT, () -> load.count() > before);
+    }
+
+    private void awaitStatus(String text) {
+        List<String> command = new ArrayList<>(Tools.lattice());
+        command.addAll(
+                List.of(
+                        "status",
+                        "--endpoints=%s:%d"
+                                .formatted(nodes.node(0).host(), nodes.node(0).clientPort())));
+        Await.until(
+                "the status says: " + text,
+                Machines.LIMIT,
+                () -> Command.run(Machines.LIMIT, command).out().contains(text));
     }
 
     private String logs() {

@@ -233,6 +233,8 @@ public final class LifeKeeper implements AutoCloseable {
         Collection<Manifest.Replica> nodes = manifests.current().nodes().values();
         List<Life> lives =
                 groups.greet(nodes, false, TIMEOUT).values().stream()
+                        .filter(node ->
+                                !node.getHeldBelowIdentities() || node.getLife().getSealed())
                         .map(NodeState::getLife)
                         .filter(other -> other.getId().equals(own.getId()))
                         .toList();

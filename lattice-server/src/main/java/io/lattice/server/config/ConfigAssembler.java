@@ -305,7 +305,8 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT),
                         settings.getOrDefault(ConfigKeys.ADMIN_STRICT_RECONFIG_CHECK),
                         orElse(settings.get(ConfigKeys.ADMIN_IDENTITIES), List.of()),
-                        settings.getOrDefault(PlacementKeys.AUTOMATIC)),
+                        settings.getOrDefault(PlacementKeys.AUTOMATIC),
+                        settings.get(ConfigKeys.UPGRADE_HELD_LEVEL)),
                 new Auth(
                         settings.getOrDefault(ConfigKeys.AUTH_TOKEN),
                         settings.getOrDefault(ConfigKeys.AUTH_TOKEN_TTL),

@@ -56,6 +56,10 @@ final class ConfigKeys {
                     Pattern.compile("\\S(.{0,253}\\S)?"),
                     "1 to 255 characters, none but inner ones blank");
 
+    /// It has a section of its own, because older versions ignore the variables of unknown sections.
+    static final ConfigKey<Integer> UPGRADE_HELD_LEVEL =
+            ConfigKey.optional("upgrade.held_level", ValueType.int32(0, 1_000));
+
     static final ConfigKey<ControlPlaneMode> CONTROL_PLANE_MODE =
             ConfigKey.withDefault(
                     "control_plane.mode",
@@ -542,7 +546,8 @@ final class ConfigKeys {
                     ADMIN_DRAIN_TIMEOUT,
                     ADMIN_SHUTDOWN_TIMEOUT,
                     ADMIN_STRICT_RECONFIG_CHECK,
-                    ADMIN_IDENTITIES);
+                    ADMIN_IDENTITIES,
+                    UPGRADE_HELD_LEVEL);
 
     private ConfigKeys() {}
 

@@ -4,6 +4,7 @@ import io.lattice.gateway.admission.Capacity;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.gateway.wire.HostPort;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -519,12 +520,14 @@ public record LatticeConfig(
     /// @param identities the certificate identities allowed to run operations that affect all
     ///     tenants; if empty, the clients of the default tenant are allowed
     /// @param balances whether this node balances the tenants while it leads the first group
+    /// @param heldLevel the feature level above which this node's groups must not rise, or null
     public record Admin(
             Duration drainTimeout,
             Duration shutdownTimeout,
             boolean strictReconfigCheck,
             List<String> identities,
-            boolean balances) {
+            boolean balances,
+            @Nullable Integer heldLevel) {
         public Admin {
             ConfigKeys.ADMIN_DRAIN_TIMEOUT.require(drainTimeout);
             ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT.require(shutdownTimeout);
@@ -532,6 +535,11 @@ public record LatticeConfig(
             if (!identities.isEmpty()) {
                 ConfigKeys.ADMIN_IDENTITIES.require(identities);
             }
+        }
+
+        /// Returns the feature level to which this node lets its groups rise.
+        public int allowedLevel() {
+            return heldLevel == null ? FeatureLevel.own() : Math.min(heldLevel, FeatureLevel.own());
         }
     }
 

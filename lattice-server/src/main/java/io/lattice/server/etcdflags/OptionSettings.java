@@ -93,6 +93,7 @@ final class OptionSettings {
                 .removeIf(name ->
                         !name.startsWith("LATTICE_BACKUP_")
                                 && !name.startsWith("LATTICE_ENCRYPTION_")
+                                && !name.startsWith("LATTICE_UPGRADE_")
                                 && !name.equals("LATTICE_ADMIN_IDENTITIES")
                                 && !name.equals("LATTICE_TENANTS_DEFAULT_TENANT_OPEN"));
         try {

@@ -72,6 +72,7 @@ final class Findings {
         found.checkImports(reports);
         found.checkTenantData(reports);
         found.checkVersions();
+        found.checkHeldLevels(reports);
         return found.findings.stream()
                 .distinct()
                 .sorted(Comparator.comparing(finding -> !finding.getProblem()))
@@ -448,6 +449,34 @@ final class Findings {
                                 .formatted(tenant, Durations.format(Duration.ofSeconds(seconds))),
                         "Run its `lattice backup follow` or `lattice backup restore` again, and read its output.");
             }
+        });
+    }
+
+    private void checkHeldLevels(List<NodeReport> reports) {
+        Map<Integer, Set<String>> holders = new TreeMap<>();
+        reports.stream()
+                .filter(NodeReport::hasHeldLevel)
+                .forEach(report ->
+                        holders.computeIfAbsent(report.getHeldLevel(), _ -> new TreeSet<>())
+                                .add(report.getNode()));
+        holders.forEach((level, nodes) -> {
+            String held =
+                    "The feature level is held at %d by %s"
+                            .formatted(level, String.join(" and ", nodes));
+            String passed =
+                    reports.stream()
+                            .flatMap(report -> report.getGroupsList().stream())
+                            .filter(group -> group.getFeatureLevel() > level)
+                            .map(GroupReport::getName)
+                            .distinct()
+                            .sorted()
+                            .collect(Collectors.joining(" and "));
+            warning(
+                    passed.isEmpty()
+                            ? held + ", so newer features are off."
+                            : "%s, but it is already higher in %s. A rollback to that level is not possible."
+                                    .formatted(held, passed),
+                    "To finish the upgrade, restart the nodes without upgrade.held_level. See docs/upgrade.md.");
         });
     }
 

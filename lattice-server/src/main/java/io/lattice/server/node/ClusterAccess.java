@@ -215,6 +215,7 @@ final class ClusterAccess implements AutoCloseable {
                                 : List.of())
                 .setReachesGroup(reaches(request.getProbedGroup()))
                 .setFeatureLevel(FeatureLevel.own())
+                .setHeldBelowIdentities(config.admin().allowedLevel() < FeatureLevel.IDENTITIES)
                 .setIntroduces(true)
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
                 .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))

@@ -156,7 +156,7 @@ final class HostedGroup {
                         name, raft, config.raft().electionTimeoutMax(), node.scheduler());
         this.gate = new LinearizableGate(node.manifests(), raft.readIndex(), limits.timeout());
         this.publisher = new MemberPublisher(raft, headers, config, placement, node.scheduler());
-        this.levels = new LevelRaiser(name, raft, node.scheduler());
+        this.levels = new LevelRaiser(name, raft, config.admin().allowedLevel(), node.scheduler());
         this.leaseTicker =
                 new LeaseTicker(
                         raft,

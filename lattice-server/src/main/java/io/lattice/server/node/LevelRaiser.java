@@ -19,13 +19,16 @@ import org.slf4j.LoggerFactory;
 /// Completes a rolling upgrade by raising a Raft group's feature level, the replicated number that
 /// determines which features the members may use. Once all members run a version with a higher
 /// level, the leader proposes that level. After that, an older version cannot rejoin the group.
-/// Polls every second until the group has reached this version's level.
+/// A member whose operator holds the level reports the held one as its own. Polls every second until
+/// the group has reached the level that this node allows.
 final class LevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(LevelRaiser.class);
     private static final long POLL_MS = 1_000;
+    private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final String groupName;
     private final GroupHandle group;
+    private final int allowed;
     private final ScheduledExecutorService scheduler;
 
     private volatile boolean stopping;
@@ -39,15 +42,19 @@ final class LevelRaiser {
 
     /// Creates the level raiser of one group.
     ///
+    /// @param allowed the level to which this node lets the group rise
     /// @param scheduler the scheduler that all groups share
 
-    LevelRaiser(String groupName, GroupHandle group, ScheduledExecutorService scheduler) {
+    LevelRaiser(
+            String groupName, GroupHandle group, int allowed, ScheduledExecutorService scheduler) {
+        this.allowed = allowed;
         this.groupName = groupName;
         this.group = group;
         this.scheduler = scheduler;
     }
 
     void start() {
+        group.peers().allowLevel(allowed);
         scheduler.execute(this::poll);
     }
 
@@ -70,10 +77,10 @@ final class LevelRaiser {
                         level);
             }
             agreed = level;
-            if (level == FeatureLevel.own()) {
+            if (level >= allowed) {
                 return;
             }
-            int common = commonLevel(view.members());
+            int common = Math.min(allowed, commonLevel(view.members()));
             if (common > level && group.view().isReadyLeader()) {
                 group.readIndex()
                         .await(
@@ -81,7 +88,7 @@ final class LevelRaiser {
                                 () -> isCurrent = true,
                                 failure -> LOG.debug("not raised yet: {}", failure));
                 if (wasCurrent) {
-                    raiseTo(common);
+                    raiseIfConfirmed(level, common);
                 }
             }
         } catch (RuntimeException e) {
@@ -107,6 +114,16 @@ final class LevelRaiser {
                 })
                 .min()
                 .orElse(0);
+    }
+
+    /// Asks the running members first, because a published level outlives a stop for a rollback. A new
+    /// or restored group starts below [FeatureLevel#TENANTS], and must not depend on all its members.
+    private void raiseIfConfirmed(int level, int target) {
+        if (level < FeatureLevel.TENANTS) {
+            raiseTo(target);
+        } else {
+            group.peers().ifAllAllow(target, CONFIRM_NANOS, () -> raiseTo(target));
+        }
     }
 
     private void raiseTo(int level) {

@@ -10,7 +10,6 @@ import io.lattice.raft.write.Proposer;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.AgreedMembers;
-import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +64,7 @@ final class MemberPublisher {
                 .setRaftId(raftId)
                 .setRaftAddress(address == null ? placement.self().raftAddress() : address)
                 .addAllClientUrls(placement.clientUrls(config))
-                .setLevel(FeatureLevel.own())
+                .setLevel(config.admin().allowedLevel())
                 .build();
     }
 

@@ -28,6 +28,7 @@ import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.BuildVersion;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.ReadView;
@@ -118,6 +119,9 @@ final class NodeReports implements NodeViews.Source {
                         .map(Probe::start)
                         .toList();
         addTenants(report, viewer);
+        if (config.admin().allowedLevel() < FeatureLevel.own()) {
+            report.setHeldLevel(config.admin().allowedLevel());
+        }
         CatalogManifest catalog = manifests.catalog();
         if (catalog != null) {
             report.addAllCatalogRivals(catalog.rivalNodes());
@@ -280,6 +284,7 @@ final class NodeReports implements NodeViews.Source {
         return report.setName(probe.group().name())
                 .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
                 .setTerm(raft.view().term())
+                .setFeatureLevel(raft.featureLevel())
                 .setAppliedIndex(raft.view().appliedIndex())
                 .setDurability(probe.group().member().durability().name().toLowerCase(Locale.ROOT))
                 .build();

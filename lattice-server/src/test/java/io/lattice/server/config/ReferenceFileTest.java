@@ -18,7 +18,8 @@ import org.tomlj.TomlParseResult;
 /// `config/lattice.toml` is the documentation of all keys, so it must say what the code does.
 class ReferenceFileTest {
     private static final Pattern COMMENTED_KEY =
-            Pattern.compile("(?m)^# ([a-z0-9_]+ = [\"\\[0-9tf].*|\\[tenants\\.tenant\\.acme])$");
+            Pattern.compile(
+                    "(?m)^# ([a-z0-9_]+ = [\"\\[0-9tf].*|\\[tenants\\.tenant\\.acme]|\\[upgrade])$");
 
     private static final String TENANT = "acme";
 

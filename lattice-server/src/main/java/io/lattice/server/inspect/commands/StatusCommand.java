@@ -94,14 +94,17 @@ final class StatusCommand extends InspectCommand {
     }
 
     private static Table groups(ClusterView view) {
-        Table table = new Table("GROUP", "LEADER", "TERM", "APPLIED", "DURABILITY").numbers(2, 3);
+        Table table =
+                new Table("GROUP", "LEADER", "TERM", "APPLIED", "DURABILITY", "LEVEL")
+                        .numbers(2, 3);
         for (GroupReport group : view.getGroupsList()) {
             table.add(
                     group.getName(),
                     group.getConfirmed() ? group.getLeader() : "NONE",
                     group.getTerm(),
                     Table.count(group.getAppliedIndex()),
-                    orDash(group.getDurability()));
+                    orDash(group.getDurability()),
+                    group.hasFeatureLevel() ? Integer.toString(group.getFeatureLevel()) : "-");
         }
         return table;
     }
