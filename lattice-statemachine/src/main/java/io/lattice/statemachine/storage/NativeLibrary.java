@@ -19,8 +19,8 @@ final class NativeLibrary {
 
     /// Loads the library once per process, and leaves no temporary file.
     ///
-    /// @throws StorageException if the library has to be unpacked and cannot be written to
-    ///     `java.io.tmpdir`
+    /// @throws StorageException if the system lacks a library that it needs, or if it has to be
+    ///     unpacked and cannot be written to     `java.io.tmpdir`
     @SuppressWarnings("restricted") // The launcher enables native access.
     static synchronized void load() {
         if (loaded) {
@@ -45,6 +45,11 @@ final class NativeLibrary {
                 // The library stays mapped after its file is deleted.
                 FileTrees.delete(directory);
             }
+        } catch (UnsatisfiedLinkError e) {
+            throw new StorageException(
+                    "RocksDB's library can't be loaded (%s), nor can a copy of it (%s). It needs glibc, libgcc_s and libstdc++ in the versions that docs/install.md names"
+                            .formatted(notInstalled.getMessage(), e.getMessage()),
+                    e);
         } catch (IOException e) {
             throw new StorageException(
                     "RocksDB's library can't be loaded (%s) or unpacked into %s: %s"
