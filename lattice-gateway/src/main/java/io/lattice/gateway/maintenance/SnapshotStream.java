@@ -4,6 +4,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.ResponseMemory;
@@ -11,6 +12,7 @@ import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.bbolt.BoltWriter;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -115,6 +118,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
     }
 
     private void send(ResponseMemory.Claim claim) throws IOException {
+        List<EtcdMember> members = members();
         StateStore store = group.store();
         try (ReadView view = store.view()) {
             new QueryExecutor(view).requireServing(keyspace);
@@ -124,11 +128,39 @@ final class SnapshotStream implements ResponseMemory.Holder {
                                     keyspace,
                                     MaintenanceService.STORAGE_VERSION,
                                     () -> requireWanted(store))
+                            .ofCluster(members)
                             .carrying(tenants.snapshotAccess(keyspace));
             BoltWriter.Layout layout = BoltWriter.measure(contents);
+            warnIfAboveQuota(layout.bytes());
             Pieces pieces = new Pieces(layout.bytes(), store, claim);
             BoltWriter.write(contents, layout, pieces);
             pieces.end();
+        }
+    }
+
+    private List<EtcdMember> members() {
+        MemberDirectory directory = new MemberDirectory(group);
+        return directory.list(directory.members().all()).stream()
+                .map(it ->
+                        new EtcdMember(
+                                it.getID(),
+                                it.getName(),
+                                it.getPeerURLsList(),
+                                it.getClientURLsList(),
+                                it.getIsLearner()))
+                .toList();
+    }
+
+    private void warnIfAboveQuota(long bytes) {
+        Tenant tenant = tenants.ofKeyspace(keyspace);
+        if (tenant != null
+                && tenant.quota().storedBytes() > 0
+                && bytes > tenant.quota().storedBytes()) {
+            LOG.warn(
+                    "the snapshot of tenant {} is not compressed, and its {} bytes exceed the quota of {}: an etcd that restores it needs a larger --quota-backend-bytes",
+                    tenant.name(),
+                    bytes,
+                    tenant.quota().storedBytes());
         }
     }
 

@@ -24,7 +24,14 @@ import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.backup.KeyspaceRestore;
+import io.lattice.statemachine.backup.KeyspaceSnapshot;
+import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -201,6 +208,31 @@ class SnapshotFilesTest {
         assertThat(contents(back.client(0))).isEqualTo(contents(lattice.client(0)));
         assertUsersAreKnown(Etcdctl.of(back, 0));
         assertThat(buckets(saved)).isEqualTo(buckets(CLUSTERS.directory("etcd.db")));
+    }
+
+    @Test
+    @Order(6)
+    void etcdServesASnapshotWithACatalogAndKeepsIt() throws IOException {
+        Path store = CLUSTERS.directory("carrying");
+        Path saved = CLUSTERS.directory("carrying.db");
+        try (SnapshotFile file = SnapshotFile.open(CLUSTERS.directory("etcd.db"))) {
+            KeyspaceRestore.run(file, store, 1, 0);
+        }
+        try (StateStore state = StateStore.open(store, StoreOptions.defaults());
+                ReadView view = state.view();
+                OutputStream out = Files.newOutputStream(saved)) {
+            new KeyspaceSnapshot(view, 1, "3.7.0", () -> {})
+                    .carrying(Map.of("access", "{}"))
+                    .writeFile(out);
+        }
+
+        TestCluster restored = restoredEtcd("with-catalog", saved);
+        Etcdctl.of(restored, 0).run("defrag").orThrow();
+
+        assertThat(Etcdctl.of(restored, 0).run("get", "k4").orThrow().out()).contains("newest");
+        try (SnapshotFile again = SnapshotFile.open(save(restored, "kept.db"))) {
+            assertThat(again.catalog()).containsOnlyKeys("access");
+        }
     }
 
     /// The buckets that bbolt finds in a copy of a snapshot, which it checks and empties.

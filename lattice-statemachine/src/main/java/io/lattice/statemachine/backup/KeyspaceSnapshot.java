@@ -32,8 +32,8 @@ import java.util.function.LongConsumer;
 /// compaction state.
 ///
 /// It contains all of etcd's buckets, because etcd exits when it uses a bucket that is missing. The
-/// buckets that describe the cluster are empty: a restore replaces the members, and the restored
-/// cluster records its own version.
+/// buckets that describe the cluster are empty unless [#ofCluster] fills them. A restore replaces
+/// the members.
 ///
 /// If a compaction has not removed all of its history yet, it is recorded as scheduled. etcd
 /// resumes it on startup.
@@ -45,6 +45,9 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
     private final String storageVersion;
     private final Runnable check;
     private final SortedMap<String, String> catalog = new TreeMap<>();
+
+    /// The members by their IDs in hexadecimal, as etcd stores them.
+    private final SortedMap<String, EtcdMember> members = new TreeMap<>();
 
     /// Creates the snapshot contents for a keyspace.
     ///
@@ -62,6 +65,12 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
     /// Adds the documents with which a restored cluster's catalog begins, and returns this snapshot.
     public KeyspaceSnapshot carrying(Map<String, String> documents) {
         catalog.putAll(documents);
+        return this;
+    }
+
+    /// Adds the members and the version of a running cluster, and returns this snapshot.
+    public KeyspaceSnapshot ofCluster(List<EtcdMember> current) {
+        current.forEach(member -> members.put(Long.toHexString(member.id()), member));
         return this;
     }
 
@@ -85,6 +94,12 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         writeAlarms(writer);
         writeUsers(writer);
         writer.bucket(EtcdSchema.CLUSTER);
+        if (!members.isEmpty()) {
+            putNamed(
+                    writer,
+                    EtcdSchema.CLUSTER_VERSION,
+                    storageVersion.getBytes(StandardCharsets.UTF_8));
+        }
         writer.bucket(EtcdSchema.KEY);
         writeHistory(writer);
         if (!catalog.isEmpty()) {
@@ -99,6 +114,9 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         writer.bucket(EtcdSchema.LEASE);
         writeLeases(writer);
         writer.bucket(EtcdSchema.MEMBERS);
+        for (Map.Entry<String, EtcdMember> member : members.entrySet()) {
+            putNamed(writer, member.getKey(), EtcdMembership.encode(member.getValue()));
+        }
         writer.bucket(EtcdSchema.MEMBERS_REMOVED);
         writer.bucket(EtcdSchema.META);
         writeMeta(writer);

@@ -121,6 +121,9 @@ final class DuCommand extends InspectCommand {
                 "The whole tenant counts as %s against its quota: its tables are%n",
                 Table.bytes(view.getStoredBytes()));
         out.println("compressed, and hold headers, leases and garbage too.");
+        out.printf(
+                "A snapshot and etcd do not compress, and need at least %s for these keys.%n",
+                Table.bytes(view.getTotal().getLiveBytes() + view.getTotal().getHistoryBytes()));
         if (view.getApproximate()) {
             out.println("The sums are approximate, because of a compaction or very many prefixes.");
         }
