@@ -15,6 +15,7 @@ import io.lattice.raft.peer.PeerPort;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.StoredVotes;
 import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.backup.EtcdConversion.Converted;
 import io.lattice.statemachine.backup.EtcdDirectory;
 import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.backup.EtcdOrigin;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -34,8 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Lets a member that was started on etcd's data directory agree with the other members on the
-/// entry up to which they take over etcd's log ([EtcdLogs]). It runs before the node starts, and
-/// changes no file. Until it is closed, it serves a summary of the member's log on the Raft port.
+/// entry up to which they take over etcd's log ([EtcdLogs]), and then on one variant of the result
+/// ([VariantExchange]). It runs before the node starts, and changes no file. Until it is closed, it
+/// serves a summary of the member's log on the Raft port.
 public final class EtcdAgreement implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EtcdAgreement.class);
 
@@ -43,10 +46,15 @@ public final class EtcdAgreement implements AutoCloseable {
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long CLOSE_SECONDS = 10;
 
+    /// How long a member still responds once its state is settled. The others would otherwise learn
+    /// that state only after its node has started.
+    private static final long LINGER_MS = 3 * PAUSE_MS;
+
     private final RaftSettings settings;
     private final EtcdDirectory etcd;
     private final EtcdLogSummary own;
     private final Server port;
+    private volatile EtcdLogSummary served;
 
     /// The latest response of each other member, by its etcd ID.
     private final Map<Long, ProbeReply> replies = new ConcurrentHashMap<>();
@@ -67,7 +75,8 @@ public final class EtcdAgreement implements AutoCloseable {
         this.settings = settings;
         this.etcd = etcd;
         this.own = summary(etcd);
-        this.port = serve(settings, own);
+        this.served = own;
+        this.port = serve();
     }
 
     private static EtcdLogSummary summary(EtcdDirectory etcd) {
@@ -85,16 +94,15 @@ public final class EtcdAgreement implements AutoCloseable {
         return summary.build();
     }
 
-    private static Server serve(RaftSettings settings, EtcdLogSummary own) throws IOException {
+    private Server serve() throws IOException {
         NodeSettings node = settings.node();
         ProbeReply reply =
                 ProbeReply.newBuilder()
                         .setRaftId(node.nodeId())
                         .setCluster(node.cluster())
                         .setClusterId(node.clusterId().toString())
-                        .setEtcdLog(own)
                         .build();
-        ClosedGroup handler = () -> reply;
+        ClosedGroup handler = () -> reply.toBuilder().setEtcdLog(served).build();
         String host = settings.ratis().bindHost();
         int number = settings.ratis().bindPort();
         return new PeerPort(
@@ -121,6 +129,65 @@ public final class EtcdAgreement implements AutoCloseable {
     /// @param others the addresses of the other members, by their etcd IDs
     /// @throws IOException if the others serve a cluster that does not continue this member's data
     public Decision decide(Map<Long, PeerAddress> others) throws IOException, InterruptedException {
+        return await(others, this::decideNow);
+    }
+
+    /// Probes the other members until a majority has this member's data with one variant.
+    ///
+    /// @return the state to begin with, or empty if the others have founded the group without this member
+    /// @throws IOException as [#decide] does
+    public Optional<Converted> settle(Map<Long, PeerAddress> others, Converted converted)
+            throws IOException, InterruptedException {
+        if (etcd.isBootstrapOnly()) {
+            return Optional.of(converted);
+        }
+        VariantExchange exchange = new VariantExchange(own, converted);
+        served = exchange.summary();
+        Settlement settled =
+                await(
+                        others,
+                        seen -> {
+                            List<ProbeReply> voters =
+                                    own.getVotersList().stream()
+                                            .map(seen::get)
+                                            .filter(Objects::nonNull)
+                                            .filter(this::isOurs)
+                                            .toList();
+                            List<ProbeReply> formed =
+                                    voters.stream().filter(ProbeReply::getFormed).toList();
+                            if (!formed.isEmpty()) {
+                                var _ = enter(formed);
+                                if (formed.stream().anyMatch(this::hasOtherData)) {
+                                    LOG.warn(
+                                            "this member's keys, leases or permissions differ from those of the majority, which count from now on");
+                                }
+                                return Optional.of(new Settlement(null));
+                            }
+                            Optional<Converted> state = exchange.step(voters);
+                            served = exchange.summary();
+                            return state.map(Settlement::new);
+                        });
+        TimeUnit.MILLISECONDS.sleep(LINGER_MS);
+        return Optional.ofNullable(settled.state());
+    }
+
+    /// The end of the exchange. A member that has to join has no state.
+    private record Settlement(@Nullable Converted state) {}
+
+    private boolean hasOtherData(ProbeReply reply) {
+        return EtcdOrigin.parse(served.getConverted())
+                .flatMap(
+                        ours -> VariantExchange.originOf(reply).filter(it -> !it.hasSameData(ours)))
+                .isPresent();
+    }
+
+    /// Judges one round of probes, and returns empty if another is needed.
+    private interface Round<T> {
+        Optional<T> judge(Map<Long, ProbeReply> seen) throws IOException;
+    }
+
+    private <T> T await(Map<Long, PeerAddress> others, Round<T> round)
+            throws IOException, InterruptedException {
         try (PeerClients clients =
                 PeerClients.forStart(
                         settings.node().nodeId(),
@@ -134,7 +201,7 @@ public final class EtcdAgreement implements AutoCloseable {
                 others.forEach((id, address) -> probe(group, id, address));
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
                 Map<Long, ProbeReply> seen = Map.copyOf(replies);
-                Optional<Decision> decision = decideNow(seen);
+                Optional<T> decision = round.judge(seen);
                 if (decision.isPresent()) {
                     return decision.get();
                 }
@@ -215,7 +282,7 @@ public final class EtcdAgreement implements AutoCloseable {
         others.forEach(
                 (id, address) -> states.add(address.nodeId() + " " + describe(seen.get(id))));
         LOG.info(
-                "waiting for the other members before taking over etcd's data, which is unchanged so far: this member's log ends at entry {}; {}. Stop etcd on all members and start this program on them. If a member is lost, see docs/move-from-etcd.md",
+                "waiting for the other members before taking over etcd's data, which is unchanged so far: this member's log ends at entry {}; {}. Stop etcd on all members and start this program on them. If a member is lost or differs, see docs/move-from-etcd.md",
                 etcd.end().index(),
                 String.join("; ", states));
     }
@@ -227,8 +294,11 @@ public final class EtcdAgreement implements AutoCloseable {
         if (!isOurs(reply)) {
             return "has no data of this cluster";
         }
+        if (hasOtherData(reply)) {
+            return "has the same log as this member, but their data differ";
+        }
         List<LogEnd> ends = reply.getEtcdLog().getTermEndsList();
-        return ends.isEmpty()
+        return ends.isEmpty() || !reply.getEtcdLog().getConverted().isEmpty()
                 ? "has converted its data"
                 : "has entries up to " + ends.getLast().getIndex();
     }

@@ -65,6 +65,27 @@ final class EtcdMembers implements AutoCloseable {
 
     void start(List<String> program, int member, String name, String cluster, String... options) {
         kill(member);
+        List<String> command = command(program, member, name, cluster, options);
+        running.put(
+                member,
+                ServerProcess.start(name, command, Map.of(), path(starts++ + "-" + name + ".log")));
+    }
+
+    /// Runs `lattice check-takeover` as the user root, with a member's options.
+    Command.Result check(int member, String name, String cluster, String... options) {
+        List<String> program = new ArrayList<>(Tools.lattice());
+        program.addAll(
+                List.of(
+                        "check-takeover",
+                        "--endpoints=" + client(member),
+                        "--user=root:secret",
+                        "--work-dir=" + directory,
+                        "--"));
+        return Command.run(LIMIT, command(program, member, name, cluster, options));
+    }
+
+    private List<String> command(
+            List<String> program, int member, String name, String cluster, String... options) {
         List<String> command = new ArrayList<>(program);
         command.addAll(
                 List.of(
@@ -76,9 +97,7 @@ final class EtcdMembers implements AutoCloseable {
                         "--initial-advertise-peer-urls=" + peer(member),
                         "--initial-cluster=" + cluster));
         command.addAll(List.of(options));
-        running.put(
-                member,
-                ServerProcess.start(name, command, Map.of(), path(starts++ + "-" + name + ".log")));
+        return command;
     }
 
     void kill(int member) {

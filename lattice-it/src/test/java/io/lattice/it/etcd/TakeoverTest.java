@@ -8,12 +8,19 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -29,6 +36,11 @@ class TakeoverTest {
 
     /// With this option, puts reach etcd's database only when it stops cleanly.
     private static final String LAZY_DATABASE = "--backend-batch-interval=1h";
+
+    /// With this option, a member raises shorter TTLs to 75 s.
+    private static final String SLOW_ELECTION = "--election-timeout=50000";
+
+    private static final String BCRYPT = "\\$2a\\$\\d\\d\\$[./A-Za-z0-9]{53}";
 
     private EtcdMembers members;
 
@@ -253,6 +265,77 @@ class TakeoverTest {
 
         assertThat(value(0)).isEqualTo("acknowledged");
         assertThat(members.await(0, "member", "list").lines()).hasSize(1);
+    }
+
+    /// The members n0 and n1 differ as healthy ones may: in a password's salt, and in the least TTL.
+    /// Another value in the database of n2 stands for damage.
+    @Test
+    @Tag("faults")
+    void membersThatDifferAreNamedByTheCheckAndEndWithOneState() throws IOException {
+        members.startEtcd(0, "n0", cluster(3));
+        members.startEtcd(1, "n1", cluster(3));
+        members.startEtcd(2, "n2", cluster(3));
+        IntStream.range(0, 3).forEach(member -> members.await(member, "put", "k", "right value"));
+        members.await(0, "user", "add", "root:secret");
+        members.await(0, "user", "add", "other:secret");
+        members.await(0, "auth", "enable");
+        assertThat(members.check(0, "n0", cluster(3)).orThrow().out())
+                .contains("was converted", "can be taken over");
+        members.stop(2);
+        replaceInDatabase(2, "right value", _ -> "wrong value");
+        members.startEtcd(2, "n2", cluster(3));
+        members.await(2, "get", "k", ROOT);
+
+        Command.Result refused = members.check(0, "n0", cluster(3));
+        assertThat(refused.exit()).isOne();
+        assertThat(refused.out()).contains("found different keys", "[n2]");
+
+        members.startEtcd(1, "n1", cluster(3), SLOW_ELECTION);
+        String lease = members.await(0, "lease", "grant", "70", ROOT).split(" ")[1];
+        IntStream.range(0, 3).forEach(member -> members.await(member, "get", "k", ROOT));
+        // The first to stop may hand over the leadership, which adds an entry to the others' logs.
+        List.of(2, 1, 0).forEach(members::stop);
+        replaceInDatabase(0, BCRYPT, TreeSet::first);
+        replaceInDatabase(1, BCRYPT, TreeSet::last);
+        IntStream.range(0, 3).forEach(member -> members.start(member, "n" + member, cluster(3)));
+
+        Set<String> hashes = new HashSet<>();
+        Set<String> ttls = new HashSet<>();
+        for (int member = 0; member < 3; member++) {
+            assertThat(members.await(member, "get", "k", ROOT)).contains("right value");
+            Path saved = members.path("saved" + member);
+            members.await(member, "snapshot", "save", saved.toString(), ROOT);
+            hashes.addAll(matches(saved, BCRYPT));
+            Pattern.compile("TTL\\(\\d+s")
+                    .matcher(members.await(member, "lease", "timetolive", lease, ROOT))
+                    .results()
+                    .forEach(it -> ttls.add(it.group()));
+            assertThat(matches(saved, "clusterVersion3.7.0|\"name\":\"n.\",\"clientURLs\""))
+                    .hasSize(4);
+        }
+        assertThat(hashes).hasSize(1);
+        // On a slow machine, the lease may have expired.
+        assertThat(ttls).hasSizeLessThanOrEqualTo(1);
+    }
+
+    private void replaceInDatabase(
+            int member, String pattern, Function<TreeSet<String>, String> choice)
+            throws IOException {
+        Path database = members.data(member).resolve("member/snap/db");
+        String replacement = Matcher.quoteReplacement(choice.apply(matches(database, pattern)));
+        Files.writeString(
+                database,
+                Files.readString(database, StandardCharsets.ISO_8859_1)
+                        .replaceAll(pattern, replacement),
+                StandardCharsets.ISO_8859_1);
+    }
+
+    private static TreeSet<String> matches(Path file, String pattern) throws IOException {
+        return Pattern.compile(pattern)
+                .matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                .results()
+                .map(it -> it.group())
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private Path snapshotWith(String value) {

@@ -340,7 +340,7 @@ public final class Formation {
         for (PeerAddress other : others) {
             Optional<ProbeReply> reply = probe(other.nodeId(), other);
             if (reply.isPresent() && reply.get().hasEtcdLog()) {
-                if (origin.isAheadOf(reply.get().getEtcdLog())) {
+                if (origin.excludes(reply.get().getEtcdLog())) {
                     behind.add(other.nodeId());
                 } else {
                     report("waiting for %s to convert etcd's data".formatted(other.nodeId()));
@@ -354,7 +354,9 @@ public final class Formation {
                 continue;
             }
             ProbeReply probe = reply.get();
-            if (!probe.getFormed() && !probe.getVotersList().equals(wanted.voters())) {
+            if (!probe.getFormed() && origin.isVariantOf(probe)) {
+                behind.add(other.nodeId());
+            } else if (!probe.getFormed() && !probe.getVotersList().equals(wanted.voters())) {
                 report(
                         probe.getVotersList().isEmpty()
                                 ? "%s isn't ready to found group %s"

@@ -28,9 +28,19 @@ record Origin(String name) {
         return EtcdOrigin.parse(name);
     }
 
-    /// Returns whether this state was taken over from etcd and has entries that a log lacks.
-    boolean isAheadOf(EtcdLogSummary log) {
-        return etcd().filter(it -> !EtcdLogs.holds(log, it.end())).isPresent();
+    /// Returns whether this state was taken over from etcd, and a member that is still taking over
+    /// lacks some of its entries or has arrived at another state.
+    boolean excludes(EtcdLogSummary log) {
+        boolean differs = !log.getConverted().isEmpty() && !log.getConverted().equals(name);
+        return etcd().filter(it -> differs || !EtcdLogs.holds(log, it.end())).isPresent();
+    }
+
+    /// Returns whether a node has the same data of etcd as this one, but in another variant.
+    boolean isVariantOf(ProbeReply probe) {
+        return !probe.getRestored().equals(name)
+                && etcd().flatMap(own ->
+                                EtcdOrigin.parse(probe.getRestored()).filter(own::hasSameData))
+                        .isPresent();
     }
 
     /// Returns the cluster id that clients see for a log that starts with this state.
@@ -62,7 +72,8 @@ record Origin(String name) {
         boolean fits =
                 !isRestored()
                         || founded.isEmpty()
-                        || founded.values().stream().anyMatch(it -> it.getRestored().equals(name));
+                        || founded.values().stream()
+                                .anyMatch(it -> it.getRestored().equals(name) || isVariantOf(it));
         return fits
                 ? Optional.empty()
                 : Optional.of(

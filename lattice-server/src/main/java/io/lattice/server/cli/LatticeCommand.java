@@ -97,7 +97,8 @@ final class LatticeCommand implements Runnable {
                                 .addSubcommand(new SnapshotStatusCommand())
                                 .addSubcommand(new SnapshotRestoreCommand()));
         clients.forEach(client -> lattice.addSubcommand(client.parser().get()));
-        lattice.addSubcommand(new MigrateCommand())
+        lattice.addSubcommand(new CheckTakeoverCommand(environment))
+                .addSubcommand(new MigrateCommand())
                 .addSubcommand(new ResizeCommand())
                 .addSubcommand(new VersionCommand())
                 .addSubcommand(new CompletionCommand())

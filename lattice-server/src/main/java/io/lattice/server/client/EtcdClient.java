@@ -21,6 +21,8 @@ import io.lattice.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.proto.etcdserverpb.SnapshotRequest;
+import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.proto.etcdserverpb.StatusRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
@@ -29,7 +31,11 @@ import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -56,6 +62,7 @@ public final class EtcdClient implements AutoCloseable {
             Metadata.Key.of("lattice-maintenance", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final long CALL_SECONDS = 20;
+    private static final long SNAPSHOT_HOURS = 6;
     private static final long PAUSE_MS = 200;
 
     /// The retry timeout before the first response. It is short so that a wrong address is reported
@@ -195,6 +202,22 @@ public final class EtcdClient implements AutoCloseable {
     /// Returns the status of the current endpoint.
     public StatusResponse status() throws IOException, InterruptedException {
         return maintenance(node -> node.status(StatusRequest.getDefaultInstance()));
+    }
+
+    /// Writes a snapshot of the current endpoint to a file.
+    public void saveSnapshot(Path target) throws IOException {
+        Iterator<SnapshotResponse> parts =
+                once(channel ->
+                        MaintenanceGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(SNAPSHOT_HOURS, TimeUnit.HOURS)
+                                .snapshot(SnapshotRequest.getDefaultInstance()));
+        try (OutputStream out = Files.newOutputStream(target)) {
+            while (parts.hasNext()) {
+                parts.next().getBlob().writeTo(out);
+            }
+        } catch (StatusRuntimeException e) {
+            throw failure(e.getStatus(), e);
+        }
     }
 
     /// Returns the cluster's current revision.

@@ -40,6 +40,7 @@ public final class DataFolder {
                     , and a copy of it is not a backup.
                     This member runs Lattice, which keeps its data in ../data and its log in ../wal.
                     To make a backup, run: etcdctl snapshot save FILE
+                    In place of etcdutl defrag and hashkv, run: etcdctl defrag, etcdctl endpoint hashkv
                     """;
 
     private DataFolder() {}
@@ -80,14 +81,20 @@ public final class DataFolder {
     /// Reads the files of the real etcd in a directory, or returns empty if it has none.
     ///
     /// @param log the directory that [#log] has returned
-    static Optional<EtcdDirectory> readEtcd(Path folder, Path log) throws OptionException {
+    /// @param live whether etcd may be running
+    static Optional<EtcdDirectory> readEtcd(Path folder, Path log, boolean live)
+            throws OptionException {
         try {
             if (!isOfEtcd(folder)) {
                 return Optional.empty();
             }
             Path above = log.resolveSibling("");
             boolean isBeside = log.endsWith(LOG_BESIDE_ETCD) && EtcdDirectory.hasLog(above);
-            return Optional.of(EtcdDirectory.read(database(folder), isBeside ? above : log));
+            Path own = isBeside ? above : log;
+            return Optional.of(
+                    live
+                            ? EtcdDirectory.readLive(database(folder), own)
+                            : EtcdDirectory.read(database(folder), own));
         } catch (IOException e) {
             throw OptionException.of(
                     "--data-dir: etcd's data in %s cannot be taken over: %s. Nothing was changed"

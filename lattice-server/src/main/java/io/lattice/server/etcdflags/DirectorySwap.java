@@ -34,7 +34,7 @@ public final class DirectorySwap implements AutoCloseable {
     public DirectorySwap(Path folder) throws IOException {
         this.folder = folder;
         this.member = folder.resolve(DataFolder.MEMBER);
-        requireMovable(folder, member);
+        requireMovable(folder);
         this.lock =
                 FileChannel.open(
                         folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -54,7 +54,8 @@ public final class DirectorySwap implements AutoCloseable {
 
     /// Refuses a link or a mount that would move aside with etcd's files. Lattice's data would land on
     /// another disk, and the mount would cover it after the next boot.
-    private static void requireMovable(Path folder, Path member) throws IOException {
+    public static void requireMovable(Path folder) throws IOException {
+        Path member = folder.resolve(DataFolder.MEMBER);
         for (Path part : List.of(member, member.resolve("snap"), member.resolve("wal"))) {
             if (Files.isSymbolicLink(part)
                     || (Files.exists(part)

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// The parsed command line of Lattice's `etcd`-compatible program: a request to print help, print
 /// the version, or start a member.
@@ -54,6 +55,19 @@ public sealed interface EtcdCommandLine {
     static EtcdCommandLine read(
             List<String> arguments, Map<String, String> environment, Path workingDirectory)
             throws OptionException {
+        return read(arguments, environment, workingDirectory, null);
+    }
+
+    /// Parses the command line for a start or for a trial. A trial accepts a running etcd, and writes
+    /// nothing into its data directory.
+    ///
+    /// @param trial the directory for the files of a trial, or null for a start
+    static EtcdCommandLine read(
+            List<String> arguments,
+            Map<String, String> environment,
+            Path workingDirectory,
+            @Nullable Path trial)
+            throws OptionException {
         GivenOptions options = new GivenOptions();
         if (OptionSources.readArguments(arguments, options)) {
             return new Help(help());
@@ -81,7 +95,7 @@ public sealed interface EtcdCommandLine {
             notices.addAll(OptionFile.read(workingDirectory.resolve(file), options));
         }
         options.adoptRenamed();
-        return Translation.of(options, environment, workingDirectory, notices);
+        return Translation.of(options, environment, workingDirectory, trial, notices);
     }
 
     private static String help() {

@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Translates etcd's options into a Lattice configuration. Settings that the options leave
 /// unspecified follow etcd's defaults where users would notice a difference, and Lattice's defaults
@@ -40,7 +41,8 @@ final class Translation {
     private final List<String> notices = new ArrayList<>();
     private final PortOptions ports;
 
-    private Translation(GivenOptions options, Path workingDirectory) throws OptionException {
+    private Translation(GivenOptions options, Path workingDirectory, @Nullable Path trial)
+            throws OptionException {
         this.options = options;
         this.workingDirectory = workingDirectory;
         this.folder = DataFolder.of(options, workingDirectory);
@@ -48,22 +50,30 @@ final class Translation {
                 options.has("wal-dir")
                         ? DataFolder.log(folder, workingDirectory.resolve(options.text("wal-dir")))
                         : DataFolder.log(folder);
-        this.etcd = DataFolder.readEtcd(folder, logDirectory);
+        this.etcd = DataFolder.readEtcd(folder, logDirectory, trial != null);
         this.kept = InitialMembers.kept(folder, etcd);
         this.settings = new OptionSettings(options, notices);
-        this.ports = new PortOptions(options, settings, workingDirectory, folder, notices);
+        this.ports =
+                new PortOptions(
+                        options,
+                        settings,
+                        workingDirectory,
+                        trial == null ? folder : trial,
+                        notices);
     }
 
     /// Returns the start that the options ask for.
     ///
+    /// @param trial the directory for the files of a trial, or null for a start
     /// @param notices the warnings from reading the options
     static EtcdCommandLine.Start of(
             GivenOptions options,
             Map<String, String> environment,
             Path workingDirectory,
+            @Nullable Path trial,
             List<String> notices)
             throws OptionException {
-        Translation translation = new Translation(options, workingDirectory);
+        Translation translation = new Translation(options, workingDirectory, trial);
         boolean done = false;
         try {
             InitialMembers members = translation.translate();

@@ -19,8 +19,10 @@ import io.lattice.raft.member.NodeSettings;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.backup.EtcdConversion;
+import io.lattice.statemachine.backup.EtcdConversion.Converted;
 import io.lattice.statemachine.backup.EtcdDirectory;
 import io.lattice.statemachine.backup.EtcdMember;
+import io.lattice.statemachine.backup.EtcdVariants;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.storage.FileTrees;
@@ -42,18 +44,19 @@ import org.slf4j.LoggerFactory;
 /// @param log the empty log directory to fill, which later becomes the configured one
 public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path store, Path log) {
     private static final Logger LOG = LoggerFactory.getLogger(TakenOverMember.class);
+    private static final String FETCHES =
+            "the other members have taken over the cluster: this member fetches their data";
+    private static final int KEYSPACE =
+            StandaloneManifest.keyspace(StandaloneManifest.FIRST_TENANT);
 
     /// Agrees with the other members on the state, and converts it. A member that lacks the state
     /// converts nothing, and fetches it after the start. Blocks until enough members respond.
     public void createWithOthers() throws IOException, InterruptedException {
         requireSettledMember();
-        AgreedMembers members =
-                new AgreedMembers(etcd.members().stream().map(this::agreed).toList());
-        if (members.all().size() == 1) {
-            HostPort address = address(members.all().getFirst());
-            boolean isDialable = address != null && !address.isWildcard() && address.port() != 0;
-            convert(etcd.end(), isDialable ? members : AgreedMembers.NONE);
-            identify(isDialable ? members : AgreedMembers.NONE);
+        AgreedMembers members = members();
+        if (members.all().size() <= 1) {
+            var _ = convert(etcd.end(), members);
+            identify(members);
             return;
         }
         // The port stays open during the conversion, so that the others wait for this member.
@@ -67,13 +70,49 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
                         "the members agree on etcd's log up to entry {}; this member's ends at entry {}",
                         end.index(),
                         etcd.end().index());
-                convert(end, members);
+                Converted own = convert(end, members);
+                keep(own, agreement.settle(others(members), own).orElse(null));
             } else {
-                LOG.info(
-                        "the other members have taken over the cluster: this member fetches their data");
+                LOG.info(FETCHES);
             }
             identify(members);
         }
+    }
+
+    /// Turns the converted state into the settled one, or discards it if there is none.
+    private void keep(Converted own, @Nullable Converted settled) throws IOException {
+        RestoredState state = RestoredState.waitingIn(store);
+        if (settled == null) {
+            LOG.info(FETCHES);
+            state.discard();
+        } else if (!settled.origin().equals(own.origin())) {
+            LOG.info(
+                    "the members differ in password hashes, TTLs or alarms: this member takes those of another");
+            EtcdVariants.adopt(state.database(), KEYSPACE, settled.variant());
+            state.rename(settled.origin().name());
+        }
+    }
+
+    /// Returns the members to record. A single member that nobody can dial is not recorded.
+    private AgreedMembers members() {
+        List<ClusterMember> all = etcd.members().stream().map(this::agreed).toList();
+        HostPort address = address(all.getFirst());
+        boolean isDialable = address != null && !address.isWildcard() && address.port() != 0;
+        return all.size() > 1 || isDialable ? new AgreedMembers(all) : AgreedMembers.NONE;
+    }
+
+    /// Runs the checks with which [#createWithOthers] begins, and opens no port.
+    public void check() throws IOException {
+        requireSettledMember();
+        var _ = others(members());
+        try (TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL)) {
+            var _ = settings(RaftMapping.tls(config.cluster(), certificates));
+        }
+    }
+
+    /// Converts a snapshot of the running member as a trial.
+    public void rehearse(Path snapshot) throws IOException {
+        conversion().rehearse(snapshot, store, commands(members()));
     }
 
     /// Converts everything that this member has, for `--force-new-cluster`. The state has neither
@@ -143,19 +182,19 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
         return others;
     }
 
-    private void convert(LogPosition end, AgreedMembers members) throws IOException {
+    private Converted convert(LogPosition end, AgreedMembers members) throws IOException {
         FileTrees.createPrivateDirectory(store);
-        var _ =
-                RestoredState.makeAfterTerm(
-                        store,
-                        etcd.term(),
-                        database -> conversion().run(database, end, commands(members)).name());
+        return RestoredState.makeAfterTerm(
+                store,
+                etcd.term(),
+                (Converted converted) -> converted.origin().name(),
+                database -> conversion().run(database, end, commands(members)));
     }
 
     private EtcdConversion conversion() {
         return new EtcdConversion(
                 etcd,
-                StandaloneManifest.keyspace(StandaloneManifest.FIRST_TENANT),
+                KEYSPACE,
                 config.tenants().leaseTtlDefault().toSeconds(),
                 StandaloneManifest.CATALOG_KEYSPACE,
                 file -> SnapshotAccess.restored(file.catalog(), StandaloneManifest.FIRST_TENANT));

@@ -1,19 +1,12 @@
 package io.lattice.server.tenants;
 
-import io.grpc.StatusRuntimeException;
-import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
-import io.lattice.proto.etcdserverpb.SnapshotRequest;
-import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.server.client.EtcdClient;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Iterator;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -42,27 +35,12 @@ final class TenantSnapshotCommand extends MaintenanceCommand {
         StatusResponse status = client.status();
         Path part = Files.createTempFile(folder, "snapshot", ".part");
         try {
-            download(client, part);
+            client.saveSnapshot(part);
             FileTrees.sync(part);
             FileTrees.moveOver(part, file.toAbsolutePath());
         } finally {
             Files.deleteIfExists(part);
         }
         print(status, out -> out.printf("lattice: tenant %s is saved in %s%n", tenant, file));
-    }
-
-    private static void download(EtcdClient client, Path target) throws IOException {
-        Iterator<SnapshotResponse> parts =
-                client.once(channel ->
-                        MaintenanceGrpc.newBlockingStub(channel)
-                                .withDeadlineAfter(LONG_CALL_HOURS, TimeUnit.HOURS)
-                                .snapshot(SnapshotRequest.getDefaultInstance()));
-        try (OutputStream out = Files.newOutputStream(target)) {
-            while (parts.hasNext()) {
-                parts.next().getBlob().writeTo(out);
-            }
-        } catch (StatusRuntimeException e) {
-            throw client.failure(e.getStatus(), e);
-        }
     }
 }

@@ -1,27 +1,28 @@
 package io.lattice.statemachine.backup;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.command.AuthCommand;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.proto.etcdserverpb.AuthUserAddRequest;
+import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
+import io.lattice.proto.peer.EtcdVariant;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.SweepLimits;
-import io.lattice.statemachine.query.DataHash;
-import io.lattice.statemachine.query.DataPart;
-import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
@@ -36,11 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class EtcdConversion {
     private static final Logger LOG = LoggerFactory.getLogger(EtcdConversion.class);
 
-    /// From etcd 3.5 on, the database records exactly which entries it has applied.
-    private static final int MINOR_VERSION_MIN = 5;
-
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final int DIGEST_BYTES = 8;
+
     private static final SweepLimits AT_ONCE =
             new SweepLimits(Integer.MAX_VALUE, SweepLimits.DEFAULT.step(), Integer.MAX_VALUE);
 
@@ -75,23 +73,36 @@ public final class EtcdConversion {
         this.catalogs = catalogs;
     }
 
-    /// Creates the store, and returns its identifier.
+    /// The identifier and the variant of a converted state.
+    public record Converted(EtcdOrigin origin, EtcdVariant variant) {}
+
+    /// Converts a snapshot of the running member in place of its files, as a trial.
+    public void rehearse(Path snapshot, Path directory, List<Command> members) throws IOException {
+        var _ = run(snapshot, directory, etcd.tail().applied(), members);
+    }
+
+    /// Creates the store.
     ///
     /// @param directory the directory of the store, which must not exist yet
     /// @param end the last entry to apply, which the member's log must hold
     /// @param members the commands that record the cluster's members
     /// @throws IOException if a file is damaged, or an entry cannot be applied as etcd applied it
-    public EtcdOrigin run(Path directory, LogPosition end, List<Command> members)
+    public Converted run(Path directory, LogPosition end, List<Command> members)
             throws IOException {
-        long bytes = Files.size(etcd.database());
+        return run(etcd.database(), directory, end, members);
+    }
+
+    private Converted run(Path database, Path directory, LogPosition end, List<Command> members)
+            throws IOException {
+        long bytes = Files.size(database);
         LOG.info("converting etcd's database of {} MB", bytes / 1_000_000);
         SortedMap<String, ByteString> catalog;
-        try (SnapshotFile file = SnapshotFile.open(etcd.database())) {
+        try (SnapshotFile file = SnapshotFile.open(database)) {
             catalog = catalogs.read(file);
             KeyspaceRestore.ofMember(file, directory, keyspace, read -> report(read, bytes));
         }
         KeyspaceRestore.addKeyspace(directory, catalogKeyspace, catalog);
-        String digest;
+        Converted converted;
         try (StateStore store =
                 StateStore.open(directory, StoreOptions.defaults(), new WatchHub(), AT_ONCE)) {
             etcd.tail().read(end.index(), entry -> replay(store, entry));
@@ -101,11 +112,11 @@ public final class EtcdConversion {
                     throw new IOException("its members cannot be recorded: " + refusal);
                 }
             }
-            digest = digest(store, members, catalog);
+            converted = identify(store, end, members, catalog);
             store.flush();
         }
         RestoredState.rewind(directory, StoreOptions.defaults(), /* keepMembers= */ true);
-        return new EtcdOrigin(etcd.clusterId(), end, digest);
+        return converted;
     }
 
     private void report(long readBytes, long databaseBytes) {
@@ -126,12 +137,8 @@ public final class EtcdConversion {
                 || command.getLeaseGrant().getTTL() > RequestChecks.LEASE_TTL_SECONDS_MAX) {
             return;
         }
-        if (etcd.minorVersion() < MINOR_VERSION_MIN) {
-            throw cannotReplay(
-                    entry, "etcd 3.4 does not record exactly which entries it has applied");
-        }
-        if (!command.getAuth().getUserAdd().getPassword().isEmpty()
-                || !command.getAuth().getUserChangePassword().getPassword().isEmpty()) {
+        Keyspace before = store.keyspaces().get(keyspace);
+        if (setsPlainPassword(command.getAuth(), before.auth())) {
             throw cannotReplay(entry, "it has a password that etcd had not hashed yet");
         }
         if (command.hasLeaseGrant() && command.getLeaseGrant().getTTL() < leaseTtlMin) {
@@ -143,7 +150,24 @@ public final class EtcdConversion {
             throw cannotReplay(
                     entry, "Lattice refuses it (" + refusal + "), and etcd may not have");
         }
+        // etcd 3.4 records its position only with a change of keys or users, so it may have applied
+        // the entry. Leases, alarms and compactions can be repeated. But a write that etcd refused
+        // could succeed here, in a later state.
+        Keyspace after = store.keyspaces().get(keyspace);
+        if (etcd.needsCleanStop()
+                && (after.revision() != before.revision()
+                        || after.auth().revision() != before.auth().revision())) {
+            throw cannotReplay(
+                    entry, "etcd 3.4 does not record exactly which entries it has applied");
+        }
         replayed++;
+    }
+
+    private static boolean setsPlainPassword(AuthCommand command, AuthState auth) {
+        AuthUserAddRequest add = command.getUserAdd();
+        AuthUserChangePasswordRequest change = command.getUserChangePassword();
+        return (!add.getPassword().isEmpty() && auth.user(add.getName()) == null)
+                || (!change.getPassword().isEmpty() && auth.user(change.getName()) != null);
     }
 
     /// Returns whether etcd may have applied a request that Lattice refuses. Lattice has two limits
@@ -158,7 +182,7 @@ public final class EtcdConversion {
 
     private static IOException cannotReplay(EtcdWal.Entry entry, String reason) {
         return new IOException(
-                "entry %d is only in etcd's log and cannot be applied: %s. Start etcd again, and stop it with SIGTERM while no client writes"
+                "entry %d is only in etcd's log and cannot be applied: %s. Start etcd again, stop its clients, put any key, and stop etcd with SIGTERM"
                         .formatted(entry.index(), reason));
     }
 
@@ -171,33 +195,22 @@ public final class EtcdConversion {
         return store.apply(next, batch, _ -> true).getFirst().getFirst();
     }
 
-    /// Returns a digest of the keys with their history, the leases, the alarms, the users and roles,
-    /// the members and the catalog.
-    private String digest(
-            StateStore store, List<Command> members, SortedMap<String, ByteString> catalog) {
-        MessageDigest digest = SnapshotFile.sha256();
+    private Converted identify(
+            StateStore store,
+            LogPosition end,
+            List<Command> members,
+            SortedMap<String, ByteString> catalog) {
+        MessageDigest data = SnapshotFile.sha256();
+        members.forEach(command -> data.update(command.toByteArray()));
+        catalog.values().forEach(document -> data.update(document.toByteArray()));
         try (ReadView view = store.view()) {
-            long revision = view.revision(keyspace);
-            DataPart users = new DataPart.Users(view.auth(keyspace).revision());
-            DataHash.Hashed auth =
-                    DataHash.beginning(
-                            view,
-                            keyspace,
-                            revision,
-                            users,
-                            true,
-                            Integer.MAX_VALUE,
-                            Long.MAX_VALUE);
-            digest.update(
-                    ByteBuffer.allocate(4 * Long.BYTES)
-                            .putLong(new QueryExecutor(view).hash(keyspace, () -> false).getHash())
-                            .putLong(revision)
-                            .putLong(view.compactRevision(keyspace))
-                            .putLong(auth.hash())
-                            .array());
+            EtcdVariant variant = EtcdVariants.split(view, keyspace, data);
+            if (etcd.isBootstrapOnly()) {
+                // Members that have restored one snapshot are equal in everything.
+                data.update(variant.toByteArray());
+            }
+            return new Converted(
+                    EtcdOrigin.of(etcd.clusterId(), end, data.digest(), variant), variant);
         }
-        members.forEach(command -> digest.update(command.toByteArray()));
-        catalog.values().forEach(document -> digest.update(document.toByteArray()));
-        return HexFormat.of().formatHex(digest.digest(), 0, DIGEST_BYTES);
     }
 }

@@ -18,6 +18,11 @@ public final class EtcdDirectory {
     /// The minor version of the last etcd 3 that keeps the members in its v2 store.
     private static final int MINOR_VERSION_WITH_V2 = 5;
 
+    /// From etcd 3.5 on, the database records exactly which entries it has applied.
+    private static final int MINOR_VERSION_EXACT = 5;
+
+    private static final int LIVE_READS_MAX = 5;
+
     /// The term of the entries with which etcd and etcdutl create a log. Every leader has a higher one.
     private static final long BOOTSTRAP_TERM = 1;
 
@@ -71,18 +76,35 @@ public final class EtcdDirectory {
     /// @param logDirectory the directory of the write-ahead log
     /// @throws IOException if etcd is running, or a file is missing, damaged or of a newer etcd
     public static EtcdDirectory read(Path database, Path logDirectory) throws IOException {
-        EtcdWal log =
-                EtcdWal.in(logDirectory)
-                        .orElseThrow(() ->
-                                new IOException(
-                                        "found no write-ahead log in %s. If etcd ran with --wal-dir, give that option here too. If the database is a copy, restore it with etcdutl snapshot restore --skip-hash-check"
-                                                .formatted(logDirectory)));
+        EtcdWal log = log(logDirectory);
         if (log.isInUse()) {
             throw new IOException("an etcd is running on it. Stop that etcd first");
         }
         try (SnapshotFile file = SnapshotFile.open(database)) {
             return new EtcdDirectory(file, log);
         }
+    }
+
+    /// Reads the files of a member that may be running, for a check. etcd may overwrite a page while
+    /// it is read, so a failure counts only if it repeats.
+    public static EtcdDirectory readLive(Path database, Path logDirectory) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try (SnapshotFile file = SnapshotFile.open(database)) {
+                return new EtcdDirectory(file, log(logDirectory));
+            } catch (IOException e) {
+                if (attempt == LIVE_READS_MAX) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private static EtcdWal log(Path logDirectory) throws IOException {
+        return EtcdWal.in(logDirectory)
+                .orElseThrow(() ->
+                        new IOException(
+                                "found no write-ahead log in %s. If etcd ran with --wal-dir, give that option here too. If the database is a copy, restore it with etcdutl snapshot restore --skip-hash-check"
+                                        .formatted(logDirectory)));
     }
 
     /// Returns whether a directory holds files of etcd's write-ahead log.
@@ -173,6 +195,11 @@ public final class EtcdDirectory {
     /// Returns whether the log has a membership change that is not known to be committed.
     public boolean changesMembers() {
         return changesMembers;
+    }
+
+    /// Returns whether changes of keys and users that only the log has cannot be taken over.
+    public boolean needsCleanStop() {
+        return minorVersion < MINOR_VERSION_EXACT;
     }
 
     int minorVersion() {

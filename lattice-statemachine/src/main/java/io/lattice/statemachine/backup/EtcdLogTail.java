@@ -86,10 +86,12 @@ final class EtcdLogTail {
     /// Returns whether etcd is running again, or has written to the log since the scan.
     boolean hasChanged() throws IOException {
         EtcdWal now = log.reopen();
-        return now.isInUse()
-                || !of(now, new LogPosition(termAt(applied), applied))
-                        .termEnds()
-                        .equals(termEnds());
+        return now.isInUse() || !of(now, applied()).termEnds().equals(termEnds());
+    }
+
+    /// Returns the last entry that the database has applied.
+    LogPosition applied() {
+        return new LogPosition(termAt(applied), applied);
     }
 
     long memberId() {

@@ -1,6 +1,8 @@
 package io.lattice.statemachine.backup;
 
+import io.lattice.proto.peer.EtcdVariant;
 import io.lattice.statemachine.apply.LogPosition;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,10 +12,42 @@ import java.util.regex.Pattern;
 ///
 /// @param clusterId the ID of the etcd cluster, which clients continue to see
 /// @param end the last entry of etcd's log that the state reflects
-/// @param digest a digest of the state's contents, in hexadecimal
+/// @param digest the digests of the state's [data and variant][EtcdVariants], in hexadecimal
 public record EtcdOrigin(long clusterId, LogPosition end, String digest) {
     private static final Pattern NAME =
             Pattern.compile("etcd-([0-9a-f]{1,16})-([0-9]{1,18})-([0-9]{1,18})-([0-9a-f]+)");
+
+    private static final int DIGEST_BYTES = 8;
+
+    /// Returns the identifier of a state.
+    ///
+    /// @param data the SHA-256 of its data
+    static EtcdOrigin of(long clusterId, LogPosition end, byte[] data, EtcdVariant variant) {
+        return new EtcdOrigin(clusterId, end, shortened(data)).with(variant);
+    }
+
+    /// Returns the identifier of the same data with a variant.
+    public EtcdOrigin with(EtcdVariant variant) {
+        return new EtcdOrigin(
+                clusterId,
+                end,
+                dataDigest() + shortened(SnapshotFile.sha256().digest(variant.toByteArray())));
+    }
+
+    /// Returns whether another state differs from this one at most in its variant.
+    public boolean hasSameData(EtcdOrigin other) {
+        return clusterId == other.clusterId
+                && end.equals(other.end)
+                && dataDigest().equals(other.dataDigest());
+    }
+
+    private String dataDigest() {
+        return digest.substring(0, Math.min(digest.length(), 2 * DIGEST_BYTES));
+    }
+
+    private static String shortened(byte[] sha256) {
+        return HexFormat.of().formatHex(sha256, 0, DIGEST_BYTES);
+    }
 
     /// Parses the identifier of a state. Returns empty if the state has another origin.
     public static Optional<EtcdOrigin> parse(String name) {

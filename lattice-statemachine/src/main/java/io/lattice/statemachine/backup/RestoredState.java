@@ -56,6 +56,11 @@ public final class RestoredState {
         this.group = group;
     }
 
+    /// Returns a handle for a state that has just been made, and whose group has no folder yet.
+    public static RestoredState waitingIn(Path dataDirectory) {
+        return new RestoredState(dataDirectory, dataDirectory.resolve(FOLDER));
+    }
+
     /// Returns a handle for the state of an additional Raft group. `--force-new-cluster` names such
     /// a state after the group's folder. A restore names it after the group, because it does not
     /// know the new cluster's name, from which the folder's follows.
@@ -113,12 +118,13 @@ public final class RestoredState {
     /// Creates a restored state whose identifier is known only once its store exists.
     ///
     /// @param term the term above which the group's first leader has to be elected
-    /// @param maker returns the identifier of the state
-    public static String makeAfterTerm(Path dataDirectory, long term, Maker<String> maker)
+    /// @param origin returns the identifier for the maker's result
+    public static <T> T makeAfterTerm(
+            Path dataDirectory, long term, Function<T, String> origin, Maker<T> maker)
             throws IOException {
         return makeAt(
                 dataDirectory.resolve(FOLDER),
-                origin -> origin,
+                origin,
                 database -> {
                     Files.writeString(database.resolveSibling(TERM), Long.toString(term));
                     return maker.make(database);
