@@ -6,6 +6,7 @@ import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.etcdserverpb.Member;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.mvcc.ReadView;
 import java.util.List;
@@ -70,6 +71,19 @@ record MemberDirectory(GroupHandle raft) {
                     }
                     return listed.build();
                 })
+                .toList();
+    }
+
+    /// Returns the current members as etcd records them, in the order of their IDs.
+    List<EtcdMember> asInEtcd() {
+        return list(members().all()).stream()
+                .map(it ->
+                        new EtcdMember(
+                                it.getID(),
+                                it.getName(),
+                                it.getPeerURLsList(),
+                                it.getClientURLsList(),
+                                it.getIsLearner()))
                 .toList();
     }
 

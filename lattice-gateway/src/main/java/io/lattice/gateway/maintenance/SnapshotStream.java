@@ -118,7 +118,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
     }
 
     private void send(ResponseMemory.Claim claim) throws IOException {
-        List<EtcdMember> members = members();
+        List<EtcdMember> members = new MemberDirectory(group).asInEtcd();
         StateStore store = group.store();
         try (ReadView view = store.view()) {
             new QueryExecutor(view).requireServing(keyspace);
@@ -136,19 +136,6 @@ final class SnapshotStream implements ResponseMemory.Holder {
             BoltWriter.write(contents, layout, pieces);
             pieces.end();
         }
-    }
-
-    private List<EtcdMember> members() {
-        MemberDirectory directory = new MemberDirectory(group);
-        return directory.list(directory.members().all()).stream()
-                .map(it ->
-                        new EtcdMember(
-                                it.getID(),
-                                it.getName(),
-                                it.getPeerURLsList(),
-                                it.getClientURLsList(),
-                                it.getIsLearner()))
-                .toList();
     }
 
     private void warnIfAboveQuota(long bytes) {

@@ -1,7 +1,5 @@
 package io.lattice.statemachine.backup;
 
-import com.google.common.primitives.UnsignedLong;
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
@@ -157,29 +155,6 @@ final class EtcdMembership {
                 texts(json, "peerURLs"),
                 texts(json, "clientURLs"),
                 isOn(json, "isLearner"));
-    }
-
-    /// Encodes a member as etcd stores it, which leaves out the empty fields.
-    static byte[] encode(EtcdMember member) {
-        JsonObject json = new JsonObject();
-        json.addProperty("id", UnsignedLong.fromLongBits(member.id()).bigIntegerValue());
-        json.add("peerURLs", array(member.peerUrls()));
-        if (member.learner()) {
-            json.addProperty("isLearner", true);
-        }
-        if (!member.name().isEmpty()) {
-            json.addProperty("name", member.name());
-        }
-        if (!member.clientUrls().isEmpty()) {
-            json.add("clientURLs", array(member.clientUrls()));
-        }
-        return json.toString().getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static JsonArray array(List<String> texts) {
-        JsonArray array = new JsonArray();
-        texts.forEach(array::add);
-        return array;
     }
 
     static JsonObject json(String text) throws IOException {

@@ -115,7 +115,10 @@ public final class KeyspaceSnapshot implements BoltWriter.Contents {
         writeLeases(writer);
         writer.bucket(EtcdSchema.MEMBERS);
         for (Map.Entry<String, EtcdMember> member : members.entrySet()) {
-            putNamed(writer, member.getKey(), EtcdMembership.encode(member.getValue()));
+            putNamed(
+                    writer,
+                    member.getKey(),
+                    member.getValue().toJson().getBytes(StandardCharsets.UTF_8));
         }
         writer.bucket(EtcdSchema.MEMBERS_REMOVED);
         writer.bucket(EtcdSchema.META);
