@@ -199,7 +199,7 @@ class GroupsTest {
         return (int)
                 scrape(node)
                         .filter(line -> line.startsWith("lattice_group_leading{"))
-                        .filter(line -> line.endsWith(" 1.0"))
+                        .filter(line -> line.endsWith(" 1"))
                         .count();
     }
 
