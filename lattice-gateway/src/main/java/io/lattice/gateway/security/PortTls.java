@@ -107,8 +107,8 @@ public final class PortTls implements TlsReloader.Use {
                 true,
                 List.of("TLSv1.2", "TLSv1.3"),
                 List.of(),
-                // Nodes offer only HTTP/2. A caller that offers both wants one of the port's pages.
-                List.of(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2));
+                // A caller that offers both may be a gRPC client.
+                List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1));
     }
 
     @Override

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What the ports of `bin/etcd` serve, refuse, log and count when they have a CA.
+/// What the ports of `bin/etcd` serve, refuse, log and count when they have a CA and are strict.
 class SecuredPortsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -52,7 +52,7 @@ class SecuredPortsTest {
                 ServerProcess.start(
                         "member",
                         command(Tools.lattice(), options),
-                        Map.of(),
+                        Map.of("LATTICE_LISTENERS_GRPC_CLIENT_CERTIFICATES", "strict"),
                         CLUSTERS.directory("member.log"));
         awaitLog("published local member");
         awaitLog("ready to serve client requests");
@@ -89,7 +89,7 @@ class SecuredPortsTest {
 
     @Test
     void thePeerPortServesItsPagesToNodes() {
-        for (String options : List.of("", " --http1.1", " --no-alpn")) {
+        for (String options : List.of("", " --no-alpn")) {
             assertThat(curl(peer + "/members" + as("server") + options).out())
                     .matches("\\[\\{\"id\":\\d+,.*\n")
                     .endsWith(
@@ -173,7 +173,14 @@ class SecuredPortsTest {
         return Command.run(
                 LIMIT,
                 command(
-                        List.of("curl", "-sS", "--noproxy", "*", "--cacert", tls.ca().toString()),
+                        List.of(
+                                "curl",
+                                "-sS",
+                                "--http1.1",
+                                "--noproxy",
+                                "*",
+                                "--cacert",
+                                tls.ca().toString()),
                         words));
     }
 

@@ -95,6 +95,7 @@ final class OptionSettings {
                                 && !name.startsWith("LATTICE_ENCRYPTION_")
                                 && !name.startsWith("LATTICE_UPGRADE_")
                                 && !name.equals("LATTICE_ADMIN_IDENTITIES")
+                                && !name.equals("LATTICE_LISTENERS_GRPC_CLIENT_CERTIFICATES")
                                 && !name.equals("LATTICE_TENANTS_DEFAULT_TENANT_OPEN"));
         try {
             return ConfigLoader.load("", "etcd", workingDirectory, obeyed, settings);

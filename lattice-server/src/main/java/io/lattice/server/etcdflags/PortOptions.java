@@ -134,7 +134,6 @@ final class PortOptions {
         file("listeners.grpc.tls_key_path", "key-file", CLIENTS);
         if (options.has("trusted-ca-file") || options.isOn("client-cert-auth")) {
             file("listeners.grpc.client_ca_path", "trusted-ca-file", "client-cert-auth");
-            settings.set("listeners.grpc.client_certificates", "strict", "client-cert-auth");
             settings.setListIfGiven("listeners.grpc.client_hosts", "client-cert-allowed-hostname");
             settings.setIfGiven("listeners.grpc.client_crl_path", "client-crl-file");
         } else {
