@@ -16,29 +16,35 @@ import (
 
 // The conditions under which a cluster may live.
 const (
-	users       = "users"
-	withTLS     = "tls"
-	longLog     = "long-log"
-	slowLinks   = "slow-links"
-	smallHeap   = "small-heap"
-	largeStore  = "large-store"
-	resizing    = "resizing"
-	tenants     = "tenants"
-	groups      = "groups"
-	rogueTenant = "rogue-tenant"
-	withBackup  = "backup"
-	moves       = "moves"
-	relays      = "relays"
+	users          = "users"
+	withTLS        = "tls"
+	longLog        = "long-log"
+	slowLinks      = "slow-links"
+	smallHeap      = "small-heap"
+	largeStore     = "large-store"
+	resizing       = "resizing"
+	tenants        = "tenants"
+	groups         = "groups"
+	rogueTenant    = "rogue-tenant"
+	withBackup     = "backup"
+	moves          = "moves"
+	relays         = "relays"
+	lateBytes      = "late-bytes"
+	dialFaults     = "dial-faults"
+	agedLogs       = "aged-logs"
+	manyProcessors = "many-processors"
 	// withOperator replaces the workload and the faults, so it excludes all other conditions.
 	withOperator = "operator"
 )
 
-// conditionKinds has the percentage of clusters that get each condition, and whether etcd can have it.
-var conditionKinds = []struct {
+// conditionKind has the percentage of clusters that get a condition, and whether etcd can have it.
+type conditionKind struct {
 	name    string
 	percent int
 	etcd    bool
-}{
+}
+
+var conditionKinds = []conditionKind{
 	{users, 50, true},
 	{withTLS, 35, true},
 	{longLog, 30, true},
@@ -52,6 +58,20 @@ var conditionKinds = []struct {
 	{withBackup, 30, false},
 	{moves, 50, false},
 	{relays, 50, false},
+}
+
+// furtherKinds are drawn from a source of their own, so that a recorded seed keeps its other conditions.
+var furtherKinds = []conditionKind{
+	{lateBytes, 40, true},
+	{dialFaults, 30, true},
+	{agedLogs, 100, false},
+	{manyProcessors, 25, false},
+}
+
+// prerequisites has the conditions that another one needs.
+var prerequisites = map[string][]string{
+	relays:   {moves},
+	agedLogs: {groups, longLog, smallHeap},
 }
 
 const (
@@ -83,7 +103,7 @@ type conditions struct {
 func conditionNames(server cluster.Server) []string {
 	_, etcd := server.(cluster.Etcd)
 	var names []string
-	for _, kind := range conditionKinds {
+	for _, kind := range slices.Concat(conditionKinds, furtherKinds) {
 		if kind.etcd || !etcd {
 			names = append(names, kind.name)
 		}
@@ -100,8 +120,9 @@ func drawConditions(s settings, seed uint64) (conditions, error) {
 		return conditions{names: []string{withOperator}}, nil
 	}
 	random := rand.New(rand.NewPCG(seed/roundsPerCluster, 1<<32))
+	further := rand.New(rand.NewPCG(seed/roundsPerCluster, 3<<32))
 	for range drawsMax {
-		if c := newConditions(s, random); c.meet(s) {
+		if c := newConditions(s, random, further); c.meet(s) {
 			return c, nil
 		}
 	}
@@ -117,24 +138,34 @@ func hasOperator(s settings, seed uint64) bool {
 	return drawn && slices.Contains(conditionNames(s.server), withOperator) && !slices.Contains(s.without, withOperator)
 }
 
-func newConditions(s settings, random *rand.Rand) conditions {
-	var c conditions
-	for _, kind := range conditionKinds {
+func drawNames(s settings, random *rand.Rand, kinds []conditionKind) []string {
+	var names []string
+	for _, kind := range kinds {
 		drawn := random.IntN(100) < kind.percent && slices.Contains(conditionNames(s.server), kind.name)
 		if slices.Contains(s.with, kind.name) || drawn && !slices.Contains(s.without, kind.name) {
-			c.names = append(c.names, kind.name)
+			names = append(names, kind.name)
 		}
 	}
+	return names
+}
+
+func newConditions(s settings, random, further *rand.Rand) conditions {
+	c := conditions{names: slices.Concat(drawNames(s, random, conditionKinds), drawNames(s, further, furtherKinds))}
 	if c.has(resizing) {
 		c.drop(s, users, moves)
 	}
-	if !c.has(moves) || c.has(groups) {
+	for name, needed := range prerequisites {
+		if slices.ContainsFunc(needed, func(other string) bool { return !c.has(other) }) {
+			c.drop(s, name)
+		}
+	}
+	if c.has(groups) {
 		c.drop(s, relays)
 	}
 	c.setup = cluster.Setup{
 		Server: s.server, Size: []int{3, 3, 5}[random.IntN(3)],
 		TLS: c.has(withTLS), SmallHeap: c.has(smallHeap), LongLog: c.has(longLog), Backup: c.has(withBackup),
-		Moves: c.has(moves), Relays: c.has(relays),
+		Moves: c.has(moves), Relays: c.has(relays), AgedLogs: c.has(agedLogs), ManyProcessors: c.has(manyProcessors),
 	}
 	if c.has(resizing) {
 		c.setup.Size, c.setup.Spares = []int{1, 1, 2}[random.IntN(3)], roundsPerCluster
@@ -144,7 +175,7 @@ func newConditions(s settings, random *rand.Rand) conditions {
 		c.setup.Size = min(c.setup.Size, 3)
 		c.ballastBytes = (200 + random.Int64N(101)) * megabyte
 	}
-	if c.has(moves) {
+	if c.has(moves) || c.has(agedLogs) {
 		c.setup.Size = min(c.setup.Size, 3)
 	}
 	if s.nodes != 0 {

@@ -94,6 +94,7 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 		"--with relays,groups":                    "no cluster fits",
 		"--with relays --nodes 2":                 "no cluster fits",
 		"--with relays --without moves":           "--without names the condition moves",
+		"--with aged-logs --without groups":       "--without names the condition groups",
 		"--with operator,tls":                     "operator excludes",
 		"--steps drill --faults kill":             "operator excludes",
 		"--etcd --with operator":                  `unknown condition "operator"`,

@@ -137,6 +137,9 @@ func (l *life) start(ctx context.Context) error {
 	if err == nil {
 		err = c.Divide(ctx)
 	}
+	if err == nil && l.conditions.has(agedLogs) {
+		err = c.Age(ctx)
+	}
 	if err == nil && l.conditions.has(users) {
 		err = c.Tenants[0].Secure(ctx)
 	}

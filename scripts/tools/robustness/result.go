@@ -17,6 +17,7 @@ import (
 	"io.lattice/tools/robustness/move"
 	"io.lattice/tools/robustness/operator"
 	"io.lattice/tools/robustness/resize"
+	"io.lattice/tools/robustness/wire"
 	"io.lattice/tools/robustness/workload"
 )
 
@@ -36,6 +37,8 @@ type result struct {
 	// moves is nil if the tenants stay in their groups.
 	moves  *move.Count
 	abuses []string
+	// arrivals are the late bytes that have reached a node.
+	arrivals []wire.Arrival
 	// steps are what an operator has done, in order.
 	steps []operator.Step
 	took  time.Duration
@@ -58,6 +61,8 @@ func (r *result) failed(err error) {
 		r.broke(breach.Promise, err)
 	case is[*cluster.BehindError](err):
 		r.broke("nothing stale is called linearizable", err)
+	case is[*cluster.VotersError](err):
+		r.broke("a member's voters are those of its log", err)
 	case is[*resize.LostError](err):
 		r.broke("a promotion keeps the member's data", err)
 	case is[*workload.RevisionError](err):

@@ -83,6 +83,7 @@ func (r *round) draw(s settings) (err error) {
 		if r.conditions.has(moves) {
 			fault.Hasten(r.random(9), r.plan, shortMove)
 		}
+		r.planConnectionFaults(r.nodes)
 		return nil
 	}
 	change := resize.Draw(r.random(2), r.nodes, s.resize)
@@ -92,10 +93,21 @@ func (r *round) draw(s settings) (err error) {
 		size++
 	}
 	r.plan = fault.Plan(r.random(0), size, r.conditions.faults)
+	r.planConnectionFaults(size)
 	if r.change, err = resize.Prepare(change, r.cluster, r.ballast, fault.CutsPower(r.plan)); err == nil {
 		r.staying = r.change.Staying
 	}
 	return err
+}
+
+// planConnectionFaults adds the faults that every round of their conditions has.
+func (r *round) planConnectionFaults(size int) {
+	if r.conditions.has(lateBytes) {
+		r.plan = append(r.plan, fault.PlanLateBytes(r.random(10), size)...)
+	}
+	if r.conditions.has(dialFaults) {
+		r.plan = append(r.plan, fault.PlanDialFault(r.random(11), size))
+	}
 }
 
 // loadGuarded calls load, and ends it at once if a promoted member loses its data.
@@ -139,6 +151,10 @@ func (r *round) load(ctx context.Context) error {
 		cancel()
 		<-sweep.ended
 	}()
+	deliverLate := func() {}
+	if r.conditions.has(lateBytes) {
+		deliverLate = fault.DelayRareRequests(r.cluster)
+	}
 	healed, err := r.disturb(ctx)
 	close(moved)
 	if err == nil && circumstances.Leaving != nil {
@@ -147,6 +163,7 @@ func (r *round) load(ctx context.Context) error {
 	if err == nil {
 		err = r.recover(ctx, healed, sweep)
 	}
+	deliverLate()
 	if err != nil {
 		return err
 	}
@@ -158,6 +175,10 @@ func (r *round) load(ctx context.Context) error {
 	time.Sleep(calm)
 	for _, a := range r.accounts {
 		a.clients.Stop()
+	}
+	r.arrivals = r.cluster.Wire.Breaker.TakeArrivals()
+	if err := r.cluster.CheckVoters(ctx); err != nil {
+		return err
 	}
 	for _, a := range r.accounts {
 		late, err := a.settle(ctx)

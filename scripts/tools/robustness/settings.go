@@ -168,8 +168,8 @@ func (s *settings) setSteps(list string) error {
 func (s *settings) setConditions(with, without string) error {
 	names := conditionNames(s.server)
 	s.with = append(s.with, words(with)...)
-	if slices.Contains(s.with, relays) {
-		s.with = append(s.with, moves)
+	for _, name := range s.with {
+		s.with = append(s.with, prerequisites[name]...)
 	}
 	others := slices.ContainsFunc(s.with, func(name string) bool { return name != withOperator })
 	if slices.Contains(s.with, withOperator) && (others || s.faults != nil) {

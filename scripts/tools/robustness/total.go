@@ -48,14 +48,17 @@ type total struct {
 	disasters int
 	restores  restore
 	moves     move.Count
+	// delay is that of the latest arrival.
+	delay time.Duration
 
-	sizes, conditions, faults, changes, kills, abuses, steps tally
+	sizes, conditions, faults, changes, kills, abuses, steps, arrivals tally
 }
 
 func newTotal(s settings) *total {
 	t := &total{
 		product: s.server.Name(), began: time.Now(),
 		sizes: tally{}, conditions: tally{}, faults: tally{}, changes: tally{}, kills: tally{}, abuses: tally{}, steps: tally{},
+		arrivals: tally{},
 	}
 	for _, name := range conditionNames(s.server) {
 		t.conditions[name] = 0
@@ -81,6 +84,10 @@ func (t *total) add(r *result, c conditions) {
 		t.kills.add(r.resize.Kills()...)
 	}
 	t.abuses.add(r.abuses...)
+	for _, arrival := range r.arrivals {
+		t.arrivals.add(arrival.Kind)
+		t.delay = max(t.delay, arrival.Delay)
+	}
 	for _, step := range r.steps {
 		t.steps.add(step.Kind)
 	}
@@ -97,6 +104,9 @@ func (t *total) String() string {
 	text := fmt.Sprintf("rounds in clusters %v\nrounds by condition: %v\n", t.sizes, t.conditions)
 	if len(t.changes) > 0 {
 		text += fmt.Sprintf("membership changes: %v\nkills by step and side: %v\n", t.changes, t.kills)
+	}
+	if t.conditions[lateBytes] > 0 {
+		text += fmt.Sprintf("late arrivals %d, after up to %.0f s: %v\n", t.arrivals.sum(), t.delay.Seconds(), t.arrivals)
 	}
 	if len(t.abuses) > 0 {
 		text += fmt.Sprintf("abuses: %v\n", t.abuses)

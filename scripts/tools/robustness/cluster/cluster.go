@@ -70,6 +70,10 @@ type Setup struct {
 	Moves bool
 	// Relays puts the second group on a bare majority of the nodes. It needs Moves, and no control plane.
 	Relays bool
+	// AgedLogs says that Age will fill the logs. It needs LongLog and a control plane.
+	AgedLogs bool
+	// ManyProcessors makes the nodes believe that they have 64 processors.
+	ManyProcessors bool
 }
 
 // Cluster is a number of nodes. Goroutines that start or stop nodes at the same time, or change their

@@ -25,6 +25,7 @@ const (
 	clusterGroups = 2
 	groupName     = 1
 	groupReady    = 3
+	groupID       = 7
 
 	statusDocument = 3
 
@@ -54,6 +55,14 @@ func (c *Cluster) inAllGroups() []*Node {
 // MayRelay reports whether the node is outside the second group, and so relays that group's calls.
 func (n *Node) MayRelay() bool {
 	return n.cluster.Relays && !slices.Contains(n.cluster.inAllGroups(), n)
+}
+
+// groups returns the groups of which the node is a member.
+func (n *Node) groups() []string {
+	if n.MayRelay() || n.cluster.plane == nil && !n.cluster.Moves {
+		return []string{FirstGroup}
+	}
+	return n.cluster.Groups()
 }
 
 // Divide creates the second group if the cluster needs it for moves and lacks it, and waits until
@@ -93,20 +102,39 @@ func (c *Cluster) createSecondGroup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	described, err := message.CallAdmin(ctx, admin, "DescribeCluster")
+	group, err := c.describeGroup(ctx, SecondGroup)
+	if err == nil && group.Number(groupReady) == 0 {
+		return fmt.Errorf("group %s isn't ready", SecondGroup)
+	}
+	return err
+}
+
+func (c *Cluster) describeGroup(ctx context.Context, name string) (message.Message, error) {
+	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	defer cancel()
+	described, err := message.CallAdmin(ctx, c.Nodes[0].probe(), "DescribeCluster")
 	if err != nil {
-		return err
+		return message.Message{}, err
 	}
-	for _, encoded := range described.Repeated(clusterGroups) {
-		group, err := message.Decode(encoded)
-		if err != nil {
-			return err
-		}
-		if group.Text(groupName) == SecondGroup && group.Number(groupReady) != 0 {
-			return nil
+	groups, err := described.Messages(clusterGroups)
+	if err != nil {
+		return message.Message{}, err
+	}
+	for _, group := range groups {
+		if group.Text(groupName) == name {
+			return group, nil
 		}
 	}
-	return fmt.Errorf("group %s isn't ready", SecondGroup)
+	return message.Message{}, fmt.Errorf("the cluster has no group %s", name)
+}
+
+// groupID returns what tells a group from earlier ones of its name. The control plane's groups have no id.
+func (c *Cluster) groupID(ctx context.Context, name string) (string, error) {
+	if c.plane != nil {
+		return "", nil
+	}
+	group, err := c.describeGroup(ctx, name)
+	return group.Text(groupID), err
 }
 
 // Placement is what a tenant's document says about its group and its latest move.

@@ -9,6 +9,8 @@ import (
 	"strings"
 )
 
+const clusterName = "robustness"
+
 // Lattice runs the program that Launcher names.
 type Lattice struct {
 	Launcher string
@@ -33,7 +35,7 @@ func (l Lattice) Prepare(node *Node, c *Cluster) error {
 		logLength = ""
 	}
 	text := fmt.Sprintf(`[cluster]
-name = "robustness"
+name = %q
 node_id = %q
 raft_bind = %q
 client_urls = [%q]
@@ -50,7 +52,7 @@ wal_dir = %q
 # A leader that is cut off often learns it only when there has been another one for a while.
 election_timeout_min_ms = 500
 election_timeout_max_ms = 2500
-segment_size_bytes = 4194304
+segment_size_bytes = %d
 %s
 
 [auth]
@@ -63,12 +65,20 @@ watch_progress_interval_ms = 500
 metrics_bind = "%s:%d"
 json_logs = false
 slow_request_ms = 0
-`, node.Name, node.peerAddress(), node.Endpoint(), membersAndTenants(node, c), node.Address(), security,
-		l.dataDir(node), filepath.Join(node.Disk.Data, "wal"), logLength, node.Host, metricsPort)
+`, clusterName, node.Name, node.peerAddress(), node.Endpoint(), membersAndTenants(node, c), node.Address(), security,
+		l.dataDir(node), node.walDir(), c.segmentBytes(), logLength, node.Host, metricsPort)
 	if c.Backup {
 		text += fmt.Sprintf("\n[backup]\nto = %q\ninterval = %q\n", c.BackupDir(), BackupInterval)
 	}
 	return os.WriteFile(l.config(node), []byte(text), 0o644)
+}
+
+// segmentBytes is the default for aged logs, and otherwise the minimum.
+func (c *Cluster) segmentBytes() int {
+	if c.AgedLogs {
+		return 8 << 20
+	}
+	return 4 << 20
 }
 
 // membersAndTenants returns the end of the table [cluster], and the tables that go with it.
@@ -98,6 +108,8 @@ func (l Lattice) config(node *Node) string { return filepath.Join(node.Dir, "lat
 
 func (l Lattice) dataDir(node *Node) string { return filepath.Join(node.Disk.Data, "data") }
 
+func (n *Node) walDir() string { return filepath.Join(n.Disk.Data, "wal") }
+
 // JavaOptions are for all of a cluster's processes. What they cost is their start, so they compile little.
 func JavaOptions(smallHeap bool) string {
 	heap := "-Xmx400m -XX:+UseSerialGC"
@@ -118,6 +130,9 @@ func (l Lattice) tool(ctx context.Context, c *Cluster, arguments ...string) *exe
 // Command runs a node as the distribution does.
 func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []string) {
 	options := JavaOptions(c.SmallHeap)
+	if c.ManyProcessors {
+		options += " -XX:ActiveProcessorCount=64"
+	}
 	if node.newer {
 		// A distribution reads only its own variable, and the plain JVM of the tests only Java's.
 		// A class cache would supply the original class.

@@ -134,6 +134,9 @@ func (d *Disk) Keep(folder string) error {
 	return nil
 }
 
+// Sync makes all files safe from a power cut. The node must not be running.
+func (d *Disk) Sync() error { return d.forget() }
+
 // Wipe removes all files, as a new disk has none.
 func (d *Disk) Wipe() error {
 	entries, err := os.ReadDir(d.Data)

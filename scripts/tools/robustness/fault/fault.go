@@ -118,13 +118,17 @@ func Plan(random *rand.Rand, size int, names []string) []Planned {
 	changed := false
 	for range atOnceMin + random.IntN(atOnceMax-atOnceMin+1) {
 		chosen := choose(random, names)
-		planned := Planned{Fault: chosen.make(random, size), After: span(random, beginMax), Lasts: lastsMin + span(random, lastsMax-lastsMin)}
+		planned := schedule(random, chosen.make(random, size))
 		if !chosen.alone || !changed {
 			plan = append(plan, planned)
 		}
 		changed = changed || chosen.alone
 	}
 	return plan
+}
+
+func schedule(random *rand.Rand, f Fault) Planned {
+	return Planned{Fault: f, After: span(random, beginMax), Lasts: lastsMin + span(random, lastsMax-lastsMin)}
 }
 
 // Hasten shifts a plan so that its first fault begins within some time.

@@ -49,6 +49,19 @@ func (m Message) Has(field protowire.Number) bool { return len(m.strings[field])
 // Repeated returns all strings or nested messages of a field.
 func (m Message) Repeated(field protowire.Number) [][]byte { return m.strings[field] }
 
+// Messages decodes all nested messages of a field.
+func (m Message) Messages(field protowire.Number) ([]Message, error) {
+	var all []Message
+	for _, encoded := range m.Repeated(field) {
+		nested, err := Decode(encoded)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, nested)
+	}
+	return all, nil
+}
+
 // Bytes returns a string or a nested message.
 func (m Message) Bytes(field protowire.Number) []byte {
 	if !m.Has(field) {
@@ -69,6 +82,11 @@ func Texts(field protowire.Number, values ...string) []byte {
 	return encoded
 }
 
+// Integer encodes an integer field.
+func Integer(field protowire.Number, value int64) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), uint64(value))
+}
+
 // Flag encodes a boolean field.
 func Flag(field protowire.Number, value bool) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), protowire.EncodeBool(value))
@@ -76,9 +94,14 @@ func Flag(field protowire.Number, value bool) []byte {
 
 // CallAdmin calls a method of the service in admin.proto with a request that has these fields.
 func CallAdmin(ctx context.Context, client *clientv3.Client, method string, fields ...[]byte) (Message, error) {
+	return Call(ctx, client, "/lattice.admin.v1.Admin/"+method, fields...)
+}
+
+// Call calls a method by its full name.
+func Call(ctx context.Context, client *clientv3.Client, method string, fields ...[]byte) (Message, error) {
 	var request, response emptypb.Empty
 	request.ProtoReflect().SetUnknown(slices.Concat(fields...))
-	if err := client.ActiveConnection().Invoke(ctx, "/lattice.admin.v1.Admin/"+method, &request, &response); err != nil {
+	if err := client.ActiveConnection().Invoke(ctx, method, &request, &response); err != nil {
 		return Message{}, err
 	}
 	return Decode(response.ProtoReflect().GetUnknown())

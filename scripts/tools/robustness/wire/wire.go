@@ -16,6 +16,16 @@ import (
 // Clients is the place of all clients; nodes count from 0.
 const Clients = -1
 
+// DialFailure says how connections fail. Of two failures, the greater one wins.
+type DialFailure int
+
+const (
+	// Refused connections are reset, as by a closed port.
+	Refused DialFailure = iota + 1
+	// Dropped connections lose all packets, as behind a firewall.
+	Dropped
+)
+
 // Condition of a connection in one direction.
 type Condition struct {
 	// Loss is the share of packets that are lost, 0 to 1.
@@ -25,6 +35,8 @@ type Condition struct {
 	BytesPerSecond int
 	// Stalled links hold their packets back.
 	Stalled bool
+	// Dials befalls both directions of the connections that the link's first node opens or has opened to its second node.
+	Dials DialFailure
 }
 
 func (c Condition) and(other Condition) Condition {
@@ -34,7 +46,7 @@ func (c Condition) and(other Condition) Condition {
 	}
 	return Condition{
 		Loss: 1 - (1-c.Loss)*(1-other.Loss), Delay: c.Delay + other.Delay,
-		BytesPerSecond: rate, Stalled: c.Stalled || other.Stalled,
+		BytesPerSecond: rate, Stalled: c.Stalled || other.Stalled, Dials: max(c.Dials, other.Dials),
 	}
 }
 
@@ -43,6 +55,8 @@ type Link struct{ From, To int }
 
 // Wire connects a number of nodes and the clients.
 type Wire struct {
+	Breaker Breaker
+
 	// ends has the clients' last.
 	ends []*end
 
@@ -60,7 +74,7 @@ type end struct {
 
 // New makes the interfaces: one in a new namespace for each node, and the clients' in that of this program.
 func New(nodes int) (*Wire, error) {
-	w := &Wire{faults: map[*Fault]bool{}}
+	w := &Wire{Breaker: Breaker{remnants: map[flow]*Remnant{}}, faults: map[*Fault]bool{}}
 	for i := range nodes + 1 {
 		e := &end{address: netip.AddrFrom4([4]byte{10, 35, 0, byte(i + 1)}), conditions: make([]atomic.Pointer[Condition], nodes+1)}
 		for to := range e.conditions {
@@ -131,6 +145,7 @@ func (w *Wire) carry(from int) {
 		condition := source.conditions[to].Load()
 		switch {
 		case condition.Loss > 0 && rand.Float64() < condition.Loss:
+		case w.interrupts(Link{w.place(from), w.place(to)}, packet[:length]):
 		case condition.BytesPerSecond > 0 || condition.Stalled:
 			queues[to].add(slices.Clone(packet[:length]))
 		case condition.Delay > 0:
@@ -139,6 +154,23 @@ func (w *Wire) carry(from int) {
 			deliver(target, packet[:length], 0)
 		}
 	}
+}
+
+// interrupts handles a packet and returns true if it belongs to a connection between nodes that fails or is broken.
+func (w *Wire) interrupts(link Link, packet []byte) bool {
+	segment, isTCP := parseSegment(link, packet)
+	if !isTCP || link.From == Clients || link.To == Clients {
+		return false
+	}
+	sender, dialled := w.ends[link.From].device, link
+	if !segment.FromDialler() {
+		dialled = Link{link.To, link.From}
+	}
+	failure := w.ends[dialled.From].conditions[dialled.To].Load().Dials
+	if failure == Refused {
+		segment.refuse(sender)
+	}
+	return failure != 0 || w.Breaker.intercept(segment, packet, sender, w.ends[link.To].device)
 }
 
 // Fault is a bad condition of some links for a while.

@@ -71,6 +71,17 @@ enum Defect {
             new Detour(
                     "io.lattice.server.node.HostedGroups", "RaftHost.release", "deleteIfPromoted")),
 
+    /// The first request of a snapshot transfer carries the members, and a follower adopts them however late it arrives.
+    LATE_SNAPSHOT_REQUEST(
+            new Detour(
+                    "io.lattice.raft.ratis.SnapshotSender",
+                    "RaftProtos$InstallSnapshotRequestProto$SnapshotChunkProto$Builder.getDone",
+                    "isFirstOrLast"),
+            new Detour(
+                    "io.lattice.statemachine.raft.SnapshotReceiver",
+                    "RaftProtos$InstallSnapshotRequestProto$Builder.clearLastRaftConfigurationLogEntryProto",
+                    "keepFirstConfiguration")),
+
     /// The compactor drops history that the backup still holds.
     UNHELD_COMPACTION(
             new Detour(

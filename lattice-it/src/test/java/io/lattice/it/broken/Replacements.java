@@ -29,6 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.jspecify.annotations.Nullable;
 
 /// What nodes with a defect do instead of the product's calls. Arguments of types that can't be seen here are objects.
@@ -172,6 +174,17 @@ public final class Replacements {
         for (Path folder : host.leave(member)) {
             FileTrees.delete(folder);
         }
+    }
+
+    public static boolean isFirstOrLast(SnapshotChunkProto.Builder chunk) {
+        return chunk.getRequestIndex() == 0 || chunk.getDone();
+    }
+
+    public static InstallSnapshotRequestProto.Builder keepFirstConfiguration(
+            InstallSnapshotRequestProto.Builder request) {
+        return request.getSnapshotChunk().getRequestIndex() == 0
+                ? request
+                : request.clearLastRaftConfigurationLogEntryProto();
     }
 
     public static long ignoreHold(Keyspace keyspace) {

@@ -29,7 +29,8 @@ class RobustnessTest {
     private static final String ENOUGH = "75s";
 
     /// Conditions that take too much time or processor capacity from the tests that run alongside.
-    private static final String HEAVY = "large-store,slow-links,small-heap,rogue-tenant";
+    private static final String HEAVY =
+            "large-store,slow-links,small-heap,rogue-tenant,aged-logs,many-processors,late-bytes,dial-faults";
 
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
