@@ -2,6 +2,8 @@ package io.lattice.statemachine.keyspace;
 
 import io.lattice.statemachine.auth.AuthState;
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.BiConsumer;
 
 /// An immutable map from keyspace id to [Keyspace] (one tenant's revisions, alarms, users and
 /// roles), as of one applied log entry. It is a sorted array, because it is copied for every log
@@ -40,6 +42,19 @@ public final class Keyspaces {
     /// Returns the keyspaces that have been written to, ordered by id.
     public Iterable<Keyspace> all() {
         return Arrays.asList(sortedById);
+    }
+
+    /// Passes the earlier and the present state of each keyspace that was added or replaced since
+    /// an earlier version of this map.
+    public void forEachChanged(Keyspaces earlier, BiConsumer<Keyspace, Keyspace> changed) {
+        boolean aligned = earlier.sortedById.length == sortedById.length;
+        for (int i = 0; i < sortedById.length; i++) {
+            Keyspace now = sortedById[i];
+            Keyspace old = aligned ? earlier.sortedById[i] : earlier.get(now.id());
+            if (!Objects.equals(old, now)) {
+                changed.accept(old, now);
+            }
+        }
     }
 
     /// Returns whether a user or role was ever created in any keyspace.

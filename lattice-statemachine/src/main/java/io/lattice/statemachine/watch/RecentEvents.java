@@ -119,7 +119,10 @@ final class RecentEvents {
         noteGone(event.index(), event.revision() - 1);
     }
 
-    private void noteGone(long index, long before) {
+    /// Remembers a log entry whose events are not buffered. It must precede all buffered events.
+    ///
+    /// @param before the newest revision before the entry
+    void noteGone(long index, long before) {
         if (gone.isEmpty() || gone.getLast().index < index) {
             gone.add(new Gone(index, before));
             if (gone.size() > GONE_MAX) {

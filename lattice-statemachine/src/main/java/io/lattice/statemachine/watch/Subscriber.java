@@ -175,8 +175,8 @@ public final class Subscriber {
     /// Creates a watcher. Without a start revision, it starts with the first change after the given
     /// log entry.
     ///
-    /// @param index the index of that entry. The entry must not be older than this subscriber and,
-    ///     if it exists, must have been published
+    /// @param index the index of that entry. If it exists, it must have been published. If the hub
+    ///     no longer remembers it, the watcher starts later
     public Watcher watch(Watcher.Spec spec, long index) {
         Watcher watcher;
         synchronized (hub.lock()) {

@@ -36,6 +36,7 @@ public final class WatchHub {
 
     private final Object lock = new Object();
     private final Map<Integer, Feed> feeds = new HashMap<>();
+    private final RecentEntries entries = new RecentEntries();
     private volatile long recentBytesMax;
     private final int recentCountMax;
     private @Nullable StoreMetadata state;
@@ -102,7 +103,11 @@ public final class WatchHub {
         synchronized (lock) {
             StoreMetadata before = state;
             state = after;
-            if (feeds.isEmpty() || before == null) {
+            if (before == null) {
+                return;
+            }
+            entries.add(after.index(), before.keyspaces(), after.keyspaces());
+            if (feeds.isEmpty()) {
                 return;
             }
             if (changes == null) {
@@ -185,6 +190,7 @@ public final class WatchHub {
         synchronized (lock) {
             StoreMetadata before = state;
             state = opened;
+            entries.clear();
             if (before != null) {
                 for (Feed feed : feeds.values()) {
                     long last = before.keyspace(feed.keyspace).revision();
@@ -209,6 +215,9 @@ public final class WatchHub {
                         new Feed(
                                 keyspace,
                                 new RecentEvents(() -> recentBytesMax, recentCountMax, first));
+                for (RecentEntries.Entry entry : entries.of(keyspaceState(keyspace))) {
+                    feed.recent.noteGone(entry.index(), entry.before());
+                }
                 feeds.put(keyspace, feed);
             }
             Subscriber subscriber = new Subscriber(this, feed, wake);

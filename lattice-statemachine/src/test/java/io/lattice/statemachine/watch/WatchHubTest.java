@@ -142,6 +142,34 @@ class WatchHubTest extends WatchHubFixture {
     }
 
     @Test
+    void aWatcherGetsWhatWasAppliedBetweenItsRequestAndTheFirstSubscription() {
+        Command put = command(put("k", "v"));
+        apply(put);
+        apply(put, put);
+        apply(put.toBuilder().setKeyspace(KEYSPACE + 1).build());
+        apply(put);
+
+        Stream stream = new Stream();
+        Followed watcher = new Followed(stream.subscriber.watch(spec("k", "", 0), 0), 2);
+        stream.followed.add(watcher);
+        stream.drain();
+
+        assertThat(watcher.events)
+                .extracting(event -> event.getKv().getModRevision())
+                .containsExactly(3L, 4L, 5L);
+    }
+
+    @Test
+    void theFirstSubscriptionDoesNotReachBackIntoCompactedHistory() {
+        for (int i = 0; i < 4; i++) {
+            apply(command(put("k", "v")));
+        }
+        apply(compact(4));
+
+        assertThat(new Stream().subscriber.watch(spec("k", "", 0), 0).createdAt()).isEqualTo(4);
+    }
+
+    @Test
     void aQueueThatNobodyReadsDoesNotKeepOldEventsAlive() {
         Stream stream = new Stream();
         stream.subscriber.watch(spec("k", "", 0));
