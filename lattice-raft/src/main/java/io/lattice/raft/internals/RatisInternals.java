@@ -1,20 +1,16 @@
 package io.lattice.raft.internals;
 
-import io.grpc.ManagedChannel;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.nio.channels.FileChannel;
-import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.MemoizedSupplier;
-import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.Timestamp;
 
 /// Lists the private fields and methods of Ratis 3.3.0 that this module accesses by reflection. All
@@ -30,7 +26,6 @@ public final class RatisInternals {
             type("server.raftlog.segmented.SegmentedRaftLogWorker");
     private static final Class<?> BUFFER_TYPE =
             type("server.raftlog.segmented.BufferedWriteChannel");
-    private static final Class<?> CLIENT = type("grpc.server.GrpcServerProtocolClient");
 
     // The path from a division (one member of one group) to the signal that wakes its apply thread.
     public static final RatisField<?> STATE = RatisField.of(DIVISION, "state", STATE_TYPE);
@@ -73,21 +68,6 @@ public final class RatisInternals {
             RatisField.of(WORKER_TYPE, "submitUpdateCommitEvent", Runnable.class);
     public static final RatisField<ExecutorService> SERVER_POOL =
             RatisField.of(DIVISION, "serverExecutor", ExecutorService.class);
-
-    // The clients for the other nodes, and each client's two connections.
-    public static final RatisField<Map<?, ?>> PEERS =
-            RatisField.of(
-                    PeerProxyMap.class,
-                    "peers",
-                    generic(Map.class),
-                    RaftPeerId.class,
-                    type("util.PeerProxyMap$PeerAndProxy"));
-    public static final RatisField<Object> PEERS_LOCK =
-            RatisField.of(PeerProxyMap.class, "resetLock", Object.class);
-    public static final RatisField<ManagedChannel> CHANNEL =
-            RatisField.of(CLIENT, "channel", ManagedChannel.class);
-    public static final RatisField<ManagedChannel> HEARTBEAT_CHANNEL =
-            RatisField.of(CLIENT, "hbChannel", ManagedChannel.class);
 
     private RatisInternals() {}
 

@@ -4,7 +4,6 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.lattice.raft.internals.RatisInternals;
 import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -12,14 +11,13 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.util.PeerProxyMap;
 
-/// Creates gRPC calls on Ratis' two connections to a follower. Heartbeats have their own
+/// Creates gRPC calls on the two connections to a follower. Heartbeats have their own
 /// connection, so that they don't wait behind entries and snapshots.
 ///
 /// The gRPC listener of each call runs on the connection's event loop, which saves a thread switch
 /// for each response. The listener must not block. Thread-safe.
-record FollowerChannels(PeerProxyMap<?> clients, RaftPeerId follower) {
+record FollowerChannels(PeerChannels channels, RaftPeerId follower) {
     private static final CallOptions ON_EVENT_LOOP =
             CallOptions.DEFAULT.withExecutor(Runnable::run);
 
@@ -42,15 +40,14 @@ record FollowerChannels(PeerProxyMap<?> clients, RaftPeerId follower) {
 
     /// Resets gRPC's backoff after a failure to connect, which can last up to two minutes.
     void reconnect() throws IOException {
-        heartbeatChannel().resetConnectBackoff();
-        dataChannel().resetConnectBackoff();
+        channels.tryNow(follower);
     }
 
     private ManagedChannel heartbeatChannel() throws IOException {
-        return RatisInternals.HEARTBEAT_CHANNEL.get(clients.getProxy(follower));
+        return channels.to(follower).heartbeats();
     }
 
     private ManagedChannel dataChannel() throws IOException {
-        return RatisInternals.CHANNEL.get(clients.getProxy(follower));
+        return channels.to(follower).data();
     }
 }

@@ -2,48 +2,57 @@ package io.lattice.raft.ratis;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.lattice.raft.internals.RatisField;
-import io.lattice.raft.internals.RatisInternals;
-import java.io.Closeable;
+import io.grpc.netty.NettyChannelBuilder;
+import io.lattice.raft.peer.PeerTls;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.util.PeerProxyMap;
+import org.apache.ratis.protocol.exceptions.AlreadyClosedException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Manages Ratis' connections to its peers, and keeps each one pointed at the peer's latest known
-/// address. Thread-safe.
+/// Owns the connections that carry Ratis' protocol to the peers, and keeps each one pointed at the
+/// peer's latest known address. Thread-safe.
 ///
-/// On its own, Ratis keeps a peer's first address for the life of the process
-/// (`PeerProxyMap.computeIfAbsent`, Ratis 3.3.0). A member that has moved would be cut off, and so
-/// would a joining member that reads outdated addresses from the log.
-final class PeerChannels {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerChannels.class);
-
-    /// Ratis has a connection for heartbeats, and one for all else.
-    private static final List<RatisField<ManagedChannel>> CHANNELS =
-            List.of(RatisInternals.CHANNEL, RatisInternals.HEARTBEAT_CHANNEL);
+/// Ratis' own clients are not used. They keep a peer's first address for the life of the process,
+/// share one TLS context, and accept no interceptor.
+final class PeerChannels implements AutoCloseable {
+    private static final int FLOW_CONTROL_BYTES = 1 << 20;
+    private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
     private static final Set<ConnectivityState> OPEN =
             Set.of(ConnectivityState.CONNECTING, ConnectivityState.READY);
 
-    private final Supplier<PeerProxyMap<? extends Closeable>> ratis;
+    private final @Nullable PeerTls tls;
     private final Map<RaftPeerId, RaftPeer> newest = new ConcurrentHashMap<>();
 
-    /// Creates the manager.
+    // Changed only under this object's monitor.
+    private final Map<RaftPeerId, Pair> pairs = new ConcurrentHashMap<>();
+    private boolean closed;
+
+    /// The connections to one peer.
     ///
-    /// @param ratis supplies Ratis' connections; called only after the Ratis server is built
-    PeerChannels(Supplier<PeerProxyMap<? extends Closeable>> ratis) {
-        this.ratis = ratis;
+    /// @param data carries entries, snapshots and votes
+    /// @param heartbeats carries heartbeats, so that they don't wait behind the data
+    record Pair(ManagedChannel data, ManagedChannel heartbeats) {
+        private Stream<ManagedChannel> both() {
+            return Stream.of(data, heartbeats);
+        }
+    }
+
+    /// Creates the owner, without any connection.
+    ///
+    /// @param tls the TLS settings, or null for plain text
+    PeerChannels(@Nullable PeerTls tls) {
+        this.tls = tls;
     }
 
     /// Records peers that Ratis has learned of, and reconnects to those whose address has changed.
@@ -69,55 +78,93 @@ final class PeerChannels {
         return newest.values();
     }
 
-    /// Returns the connection for entries, snapshots and votes, or null if it is neither open nor
-    /// opening.
+    /// Returns the connections to a peer. Each one opens with its first call.
+    ///
+    /// @throws IOException if the peer is unknown, or if this object is closed
+    Pair to(RaftPeerId id) throws IOException {
+        Pair pair = pairs.get(id);
+        return pair != null ? pair : create(id);
+    }
+
+    private synchronized Pair create(RaftPeerId id) throws IOException {
+        if (closed) {
+            throw new AlreadyClosedException("the connections to the peers are closed");
+        }
+        RaftPeer peer = newest.get(id);
+        if (peer == null) {
+            throw new IOException("the peer %s is none of %s".formatted(id, newest.keySet()));
+        }
+        return pairs.computeIfAbsent(
+                id, _ -> new Pair(channel(peer.getAddress()), channel(peer.getAddress())));
+    }
+
+    private ManagedChannel channel(String address) {
+        NettyChannelBuilder builder =
+                NettyChannelBuilder.forTarget(address)
+                        .proxyDetector(_ -> null)
+                        .disableRetry()
+                        .flowControlWindow(FLOW_CONTROL_BYTES)
+                        .intercept(new RatisTraffic());
+        SslContext context = tls == null ? null : tls.towards(address);
+        return (context == null ? builder.usePlaintext() : builder.sslContext(context)).build();
+    }
+
+    /// Returns the connection for data, or null if it is neither open nor opening.
     @Nullable ManagedChannel openForData(RaftPeerId id) {
-        return open(id, RatisInternals.CHANNEL);
+        return open(id, Pair::data);
     }
 
     /// Returns the connection for heartbeats, or null if it is neither open nor opening.
     @Nullable ManagedChannel openForHeartbeats(RaftPeerId id) {
-        return open(id, RatisInternals.HEARTBEAT_CHANNEL);
+        return open(id, Pair::heartbeats);
     }
 
-    private @Nullable ManagedChannel open(RaftPeerId id, RatisField<ManagedChannel> field) {
-        try {
-            ManagedChannel channel = field.get(ratis.get().getProxy(id));
-            return OPEN.contains(channel.getState(false)) ? channel : null;
-        } catch (IOException e) {
-            LOG.debug("connections are being closed", e);
-            return null;
-        }
+    private @Nullable ManagedChannel open(RaftPeerId id, Function<Pair, ManagedChannel> kind) {
+        Pair pair = pairs.get(id);
+        ManagedChannel channel = pair == null ? null : kind.apply(pair);
+        return channel != null && OPEN.contains(channel.getState(false)) ? channel : null;
     }
 
     /// Resets the backoff that follows each failure to connect, which can last up to two minutes.
     void tryNow(RaftPeerId id) throws IOException {
-        channels(ratis.get().getProxy(id)).forEach(ManagedChannel::resetConnectBackoff);
+        to(id).both().forEach(ManagedChannel::resetConnectBackoff);
     }
 
-    private static List<ManagedChannel> channels(Closeable client) {
-        return CHANNELS.stream().map(field -> field.get(client)).toList();
-    }
-
-    /// Closes the connections to a peer, including all calls in flight, so that Ratis reconnects.
-    /// Returns immediately.
+    /// Closes the connections to a peer, including all calls in flight, so that the next call
+    /// reconnects. Returns immediately.
     void connectAnew(RaftPeerId id) {
-        Thread.ofVirtual().name("raft-reconnect").start(() -> replace(id));
+        Thread.ofVirtual().name("raft-reconnect").start(() -> drop(id));
     }
 
-    private synchronized void replace(RaftPeerId id) {
-        PeerProxyMap<? extends Closeable> proxies = ratis.get();
-        try (Closeable former = proxies.getProxy(id)) {
-            // A thread that looks up the peer meanwhile waits for this lock.
-            synchronized (RatisInternals.PEERS_LOCK.get(proxies)) {
-                var _ = RatisInternals.PEERS.get(proxies).remove(id);
-                proxies.addRaftPeers(List.of(Objects.requireNonNull(newest.get(id))));
+    private void drop(RaftPeerId id) {
+        Pair former;
+        synchronized (this) {
+            former = pairs.remove(id);
+        }
+        if (former != null) {
+            former.both().forEach(ManagedChannel::shutdownNow);
+        }
+    }
+
+    /// Closes all connections. Calls in flight get [#CLOSE_NANOS_MAX] to finish.
+    @Override
+    public void close() {
+        List<ManagedChannel> all;
+        synchronized (this) {
+            closed = true;
+            all = pairs.values().stream().flatMap(Pair::both).toList();
+            pairs.clear();
+        }
+        all.forEach(ManagedChannel::shutdown);
+        long deadline = System.nanoTime() + CLOSE_NANOS_MAX;
+        try {
+            for (ManagedChannel channel : all) {
+                channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
             }
-            // Ratis would wait 3 s for each connection to end by itself, which a dead one never
-            // does.
-            channels(former).forEach(ManagedChannel::shutdownNow);
-        } catch (IOException e) {
-            LOG.debug("connections are being closed", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            all.forEach(ManagedChannel::shutdownNow);
         }
     }
 }

@@ -131,8 +131,7 @@ final class PushingAppender extends LogAppenderBase {
         this.stored = stored;
         this.metrics = new GrpcServerMetrics(server.getMemberId().toString());
         this.channels =
-                new FollowerChannels(
-                        DurableVoteRpc.behind(getServerRpc()).getProxies(), info.getId());
+                new FollowerChannels(((DurableVoteRpc) getServerRpc()).channels(), info.getId());
         this.heartbeats =
                 new AppendStream(
                         channels::heartbeats,

@@ -26,12 +26,10 @@ import java.util.function.BooleanSupplier;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.server.PeerDialing;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,6 +53,7 @@ public final class RatisServer {
     private static final String NOWHERE = "none";
 
     private final RaftServer server;
+    private final PeerChannels channels;
     private final DeadConnections dead;
     private final PeerAvailability availability;
 
@@ -113,7 +112,7 @@ public final class RatisServer {
             BiConsumer<String, Throwable> fatal)
             throws IOException {
         RatisInternals.resolve();
-        RatisTraffic.install();
+        this.channels = new PeerChannels(tls);
         this.availability =
                 new PeerAvailability(groups::allAppenders, settings.electionTimeoutMax());
         this.dead =
@@ -124,6 +123,7 @@ public final class RatisServer {
                 new StoredVotes(group -> new RaftFolders(walDirectory, group).log(), fatal);
         new RatisTransport(
                         groups::appenders,
+                        channels,
                         votes,
                         new ElectionGuard(groups::maySupport),
                         group -> groups.stateMachine(group).isInstalling(),
@@ -157,14 +157,8 @@ public final class RatisServer {
                         .build();
         RaftServerConfigKeys.setStorageDir(server.getProperties(), directories);
         if (tls != null) {
-            dialWith(tls);
+            tls.schemes().onChange(channels::reconnect);
         }
-    }
-
-    private void dialWith(PeerTls tls) {
-        RaftServerRpc rpc = server.getServerRpc();
-        PeerDialing.install(DurableVoteRpc.behind(rpc), server.getProperties(), tls::towards);
-        tls.schemes().onChange(DurableVoteRpc.of(rpc).channels()::reconnect);
     }
 
     /// Starts the server, and unwraps the exceptions that Ratis wraps during startup.
@@ -178,7 +172,7 @@ public final class RatisServer {
 
     /// Checks for dead connections and lost peers. Called by the Raft ticker.
     public void tick(long nowNanos) {
-        dead.poll(nowNanos, DurableVoteRpc.of(server.getServerRpc()).channels());
+        dead.poll(nowNanos, channels);
         availability.tick(nowNanos);
     }
 
@@ -188,8 +182,8 @@ public final class RatisServer {
     }
 
     /// Closes Ratis. Once the groups are closed and on disk, this method waits only briefly for the
-    /// rest of the shutdown. Ratis itself waits 3 s for each connection with an open stream, such
-    /// as one to an unresponsive follower.
+    /// rest of the shutdown. That takes 3 s if a connection has an open stream, such as one to an
+    /// unresponsive follower.
     ///
     /// @param groupsClosed whether all groups are closed
     public void close(BooleanSupplier groupsClosed) throws IOException {

@@ -22,6 +22,7 @@ import org.apache.ratis.server.leader.LogAppender;
 /// durable before it requests other votes.
 ///
 /// @param appenders returns the log appenders of a group
+/// @param channels the connections to the peers, which are closed with the server
 /// @param votes makes this node's votes durable
 /// @param elections rejects votes that this node must not grant or request
 /// @param installing whether a group has fully received a snapshot that is not installed yet
@@ -29,6 +30,7 @@ import org.apache.ratis.server.leader.LogAppender;
 /// @param stored is called when more of a group's log is on disk
 record RatisTransport(
         Function<RaftGroupId, LogAppenders> appenders,
+        PeerChannels channels,
         StoredVotes votes,
         ElectionGuard elections,
         Predicate<RaftGroupId> installing,
@@ -81,7 +83,7 @@ record RatisTransport(
 
         @Override
         public GrpcServices newRaftServerRpc(RaftServer server) {
-            return DurableVoteRpc.before(
+            return new DurableVoteRpc(
                     super.newRaftServerRpc(
                             SerializedAppends.before(
                                     server,
@@ -90,7 +92,8 @@ record RatisTransport(
                                     transport.forgottenAfter,
                                     transport.stored)),
                     transport.votes,
-                    transport.elections);
+                    transport.elections,
+                    transport.channels);
         }
     }
 }
