@@ -163,7 +163,6 @@
                       <exclude name="org/apache/ratis/server/raftlog/segmented/SegmentedRaftLogOutputStream*.class"/>
                       <exclude name="org/apache/ratis/util/AwaitForSignal.class"/>
                       <exclude name="org/apache/ratis/util/JmxRegister.class"/>
-                      <exclude name="org/apache/ratis/util/TimeoutTimer*.class"/>
                     </patternset>
                   </unzip>
                   <!-- Last: its time is that of the whole. -->
