@@ -10,8 +10,8 @@
   <artifactId>lattice-ratis</artifactId>
   <name>Lattice :: Ratis on our gRPC</name>
   <!-- Ratis is compiled against copies of gRPC, netty, protobuf and Guava whose names begin with org.apache.ratis.thirdparty. This module
-       has its classes with that prefix taken off, so that a node has one network stack. The few sources here take the place of classes
-       of Ratis, which are left out; each says why. -->
+       has its classes with that prefix taken off, so that a node has one network stack. patches.txt lists the classes that are
+       changed beyond that. -->
 
   <properties>
     <ratis.jars>${project.build.directory}/ratis</ratis.jars>
@@ -125,7 +125,11 @@
                 <property name="classes" value="${project.build.outputDirectory}"/>
                 <condition property="done">
                   <and>
-                    <uptodate srcfile="${project.basedir}/pom.xml" targetfile="${classes}/META-INF/NOTICE"/>
+                    <uptodate targetfile="${classes}/META-INF/NOTICE">
+                      <srcfiles dir="${project.basedir}" includes="pom.xml patches.txt src/**"/>
+                      <srcfiles dir="${ratis.jars}/${ratis.version}"/>
+                    </uptodate>
+                    <resourcecontains resource="${classes}/META-INF/NOTICE" substring="Changed for Lattice"/>
                     <resourcecontains resource="${classes}/ratis-version.properties" substring="version=${ratis.version}"/>
                   </and>
                 </condition>
@@ -134,13 +138,13 @@
                   <delete dir="${classes}"/>
                   <!-- The compiler would delete the classes that it made before, even if they are Ratis' own again. -->
                   <delete dir="${project.build.directory}/maven-status"/>
+                  <delete file="${ratis.jars}/all.jar"/>
                   <zip destfile="${ratis.jars}/all.jar" duplicate="preserve" update="false">
                     <zipgroupfileset dir="${ratis.jars}/${ratis.version}" includes="*.jar"/>
                   </zip>
-                  <!-- A pattern can't have the $ of a nested class. Java's CRC32C gives the same sums, by the processor's instructions. -->
+                  <!-- Java's CRC32C gives the same sums, by the processor's instructions. -->
                   <echo file="${ratis.jars}/rules">
                     rule org.apache.ratis.thirdparty.** @1
-                    rule org.apache.ratis.server.impl.LeaderElection*ServerInterface*1 org.apache.ratis.server.impl.Candidacy
                     rule org.apache.ratis.util.PureJavaCrc32C java.util.zip.CRC32C
                   </echo>
                   <java classname="com.eed3si9n.jarjar.Main" classpathref="maven.plugin.classpath" fork="true" failonerror="true">
@@ -155,18 +159,16 @@
                       <include name="META-INF/LICENSE"/>
                       <include name="META-INF/NOTICE"/>
                       <include name="ratis-version.properties"/>
-                      <exclude name="org/apache/ratis/server/impl/Candidacy.class"/>
-                      <exclude name="org/apache/ratis/server/impl/TransactionManager.class"/>
-                      <exclude name="org/apache/ratis/server/impl/VoteContext*.class"/>
-                      <exclude name="org/apache/ratis/server/raftlog/segmented/LogSegment.class"/>
-                      <exclude name="org/apache/ratis/server/raftlog/segmented/LogSegment$*.class"/>
-                      <exclude name="org/apache/ratis/server/raftlog/segmented/SegmentedRaftLogOutputStream*.class"/>
-                      <exclude name="org/apache/ratis/util/AwaitForSignal.class"/>
-                      <exclude name="org/apache/ratis/util/JmxRegister.class"/>
                     </patternset>
                   </unzip>
+                  <java sourcefile="${project.basedir}/src/build/ApplyPatches.java" classpathref="maven.compile.classpath" fork="true"
+                        failonerror="true">
+                    <arg file="${project.basedir}"/>
+                    <arg file="${ratis.jars}/all.jar"/>
+                    <arg file="${classes}"/>
+                  </java>
                   <!-- Last: its time is that of the whole. -->
-                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X. PureJavaCrc32C is java.util.zip.CRC32C. The classes whose sources are in the folder ratis of Lattice's repository are Lattice's.</echo>
+                  <echo file="${classes}/META-INF/NOTICE" append="true">Changed for Lattice: what these classes called org.apache.ratis.thirdparty.X, they call X. PureJavaCrc32C is java.util.zip.CRC32C. The classes whose sources are in the folder ratis of Lattice's repository are Lattice's, and ratis/patches.txt lists the methods that call them.</echo>
                 </sequential>
               </target>
             </configuration>
@@ -176,6 +178,13 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
+        <configuration>
+          <java>
+            <includes>
+              <include>src/**/*.java</include>
+            </includes>
+          </java>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -1,6 +1,7 @@
 package io.lattice.raft.internals;
 
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -70,7 +71,13 @@ public final class RatisField<T> {
         return Objects.requireNonNull(find(of));
     }
 
+    /// Sets the field.
+    ///
+    /// @throws IllegalStateException if it is final, because the JVM may treat its value as constant
     public void set(Object of, T value) {
+        if (Modifier.isFinal(field.getModifiers())) {
+            throw new IllegalStateException(field + " must not be overwritten");
+        }
         try {
             field.set(of, value);
         } catch (IllegalAccessException e) {

@@ -4,7 +4,6 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.nio.channels.FileChannel;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
@@ -61,13 +60,6 @@ public final class RatisInternals {
     /// The method that writes a segment's buffer to its file without an fsync. It takes the buffer
     /// as its argument and throws `IOException`.
     public static final MethodHandle FLUSH_BUFFER = procedure(BUFFER_TYPE, "flushBuffer");
-
-    // What runs after an fsync: a callback of the log writer, and tasks of the division's thread
-    // pool.
-    public static final RatisField<Runnable> AFTER_FLUSH =
-            RatisField.of(WORKER_TYPE, "submitUpdateCommitEvent", Runnable.class);
-    public static final RatisField<ExecutorService> SERVER_POOL =
-            RatisField.of(DIVISION, "serverExecutor", ExecutorService.class);
 
     private RatisInternals() {}
 

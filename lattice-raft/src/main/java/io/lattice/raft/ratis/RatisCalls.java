@@ -153,7 +153,6 @@ public final class RatisCalls implements LocalDivision {
                 GroupManagementRequest.newAdd(
                         clientId, server.getId(), callIds.incrementAndGet(), group, fresh),
                 "opened");
-        LogWriterShortcuts.install(division());
         MemberRoles.follow(division());
     }
 

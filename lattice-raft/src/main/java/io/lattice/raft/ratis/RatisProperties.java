@@ -34,7 +34,7 @@ public final class RatisProperties {
     private RatisProperties() {}
 
     static RaftProperties of(RatisSettings settings, Path walDirectory) {
-        RaftProperties p = new Adjusted();
+        RaftProperties p = new LiteralPaths();
         // The default is below /tmp.
         File wal = walDirectory.toFile();
         RaftServerConfigKeys.setStorageDir(p, List.of(wal));
@@ -133,28 +133,9 @@ public final class RatisProperties {
         return TimeDuration.valueOf(seconds, TimeUnit.SECONDS);
     }
 
-    /// Ratis properties with two corrections. Directory names are taken literally, whereas Ratis
-    /// would treat a comma as a separator and `${…}` as a variable, and would keep the log in the
-    /// wrong place. The size of entries is independent of the write buffer.
-    private static final class Adjusted extends RaftProperties {
-        private static final String LOG_WRITER =
-                "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker";
-
-        /// Hides the entry limit from the log writer. Its only use for the limit is to insist on a
-        /// write buffer of that size, which Lattice's `SegmentedRaftLogOutputStream` does not need.
-        @Override
-        public SizeInBytes getSizeInBytes(String name, SizeInBytes defaultValue) {
-            return name.equals(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY)
-                            && isAskedByLogWriter()
-                    ? SizeInBytes.valueOf(0)
-                    : super.getSizeInBytes(name, defaultValue);
-        }
-
-        private static boolean isAskedByLogWriter() {
-            return StackWalker.getInstance()
-                    .walk(frames -> frames.anyMatch(f -> f.getClassName().equals(LOG_WRITER)));
-        }
-
+    /// Takes directory names literally. Ratis would treat a comma as a separator and `${…}` as a
+    /// variable, and would keep the log in the wrong place.
+    private static final class LiteralPaths extends RaftProperties {
         @Override
         public File getFile(String name, File defaultValue) {
             String folder = getRaw(name);

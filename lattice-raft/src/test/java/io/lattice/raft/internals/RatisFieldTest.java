@@ -28,6 +28,14 @@ class RatisFieldTest {
     }
 
     @Test
+    void aFinalFieldIsNotOverwritten() {
+        var count = RatisField.of(Library.class, "count", AtomicLong.class);
+
+        assertThatThrownBy(() -> count.set(new Library(), new AtomicLong()))
+                .hasMessageEndingWith("Library.count must not be overwritten");
+    }
+
+    @Test
     void aMissingFieldIsNamed() {
         assertThatThrownBy(() -> RatisField.of(Library.class, "size", AtomicLong.class))
                 .hasMessageContaining("has no field")

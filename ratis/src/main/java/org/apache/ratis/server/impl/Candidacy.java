@@ -6,6 +6,7 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.impl.LeaderElection.ConfAndTerm;
 import org.apache.ratis.server.impl.LeaderElection.Phase;
 import org.apache.ratis.server.impl.LeaderElection.ResultAndTerm;
@@ -14,7 +15,7 @@ import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.NullMarked;
 
 /// The interface through which Ratis' leader election reads and changes one group member. It
-/// replaces the anonymous class that Ratis 3.3.0 uses for this, and fixes its locking. Thread-safe.
+/// replaces the implementation that Ratis 3.3.0 uses for this, and fixes its locking. Thread-safe.
 ///
 /// The election synchronizes on this object where it should lock the member, so it excludes neither
 /// vote requests nor appends. With Ratis' class, the election could raise the term and write the
@@ -34,9 +35,15 @@ final class Candidacy implements LeaderElection.ServerInterface {
     /// The term in which this candidacy last requested votes. Guarded by the member's monitor.
     private long ballotTerm = -1;
 
-    Candidacy(RaftServerImpl member, boolean preVote) {
+    private Candidacy(RaftServerImpl member) {
         this.member = member;
-        this.preVote = preVote;
+        this.preVote =
+                RaftServerConfigKeys.LeaderElection.preVote(member.getRaftServer().getProperties());
+    }
+
+    /// Returns the interface for one election. Ratis calls this hook (`patches.txt`).
+    static LeaderElection.ServerInterface of(RaftServerImpl member) {
+        return new Candidacy(member);
     }
 
     /// Starts a phase of the election under the member's lock.

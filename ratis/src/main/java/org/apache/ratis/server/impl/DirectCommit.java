@@ -50,8 +50,8 @@ public final class DirectCommit {
     }
 
     /// Handles a higher flush index of the member's own log. Does nothing unless the member leads.
-    public static void afterFlush(RaftServer.Division division) {
-        RaftServerImpl member = (RaftServerImpl) division;
+    /// Ratis calls this hook (`patches.txt`).
+    static void afterFlush(RaftServerImpl member) {
         LeaderStateImpl leader = member.getRole().getLeaderState().orElse(null);
         if (leader != null && !advance(member, leader)) {
             leader.submitUpdateCommitEvent();

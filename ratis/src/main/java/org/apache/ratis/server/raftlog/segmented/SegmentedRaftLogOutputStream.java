@@ -10,8 +10,10 @@ import java.nio.channels.FileChannel;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.zip.CRC32C;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.util.IOUtils;
+import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +61,12 @@ public class SegmentedRaftLogOutputStream implements Closeable {
             out.writeToChannel(SegmentedRaftLogFormat.getHeaderBytebuffer());
             out.flush();
         }
+    }
+
+    /// Returns how much of an entry must fit into the write buffer. The log writer calls this hook
+    /// (`patches.txt`) where it would insist on room for the largest entry.
+    static SizeInBytes bufferNeeded(RaftProperties properties) {
+        return SizeInBytes.valueOf(0);
     }
 
     /// Writes an entry as its length (a varint), its bytes, and a CRC-32C of both.
