@@ -1,6 +1,7 @@
 package io.lattice.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
 import javax.management.ObjectName;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogReader;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogInputStream;
@@ -114,6 +116,43 @@ class RatisPatchesTest {
                     .singleElement()
                     .extracting(LogEntryProto::getIndex)
                     .isEqualTo(first);
+        }
+    }
+
+    /// The appender finds a segment in the log and no file, as it does in the middle of a purge.
+    @Test
+    void anAppenderOutlivesAFileThatDisappears() throws Exception {
+        List<PeerAddress> two = TestNode.addresses(2);
+        try (TestNodes nodes =
+                        new TestNodes(id ->
+                                TestNode.settings(
+                                        root.resolve(id),
+                                        id,
+                                        two.subList(0, 1),
+                                        two.subList(1, 2)));
+                LogLines lines = LogLines.of("io.lattice.raft.ratis.PushingAppender")) {
+            nodes.start(two);
+            TestNode leader = nodes.awaitLeader();
+            nodes.get("n2").put("before", "1");
+            String listener = nodes.get("n2").handle().view().raftId();
+            LogAppender appender = leader.member().appenders().get(listener);
+            nodes.stop(nodes.get("n2"));
+            for (int i = 0; i < 12; i++) {
+                leader.put("large", "v".repeat(100_000));
+            }
+            leader.put("last", "2");
+            // Each large entry has a segment of its own.
+            long index = leader.handle().view().lastIndex() - 10;
+            Path file = leader.settings().groupLog().resolve("current/log_" + index + "-" + index);
+            Path hidden = Files.move(file, root.resolve("hidden"));
+
+            TestNode.Beginning returning = nodes.begin("n2");
+            await().atMost(TestNodes.LIMIT)
+                    .until(() -> lines.countWith("can't be read from the log") > 0);
+            Files.move(hidden, file);
+
+            assertThat(nodes.started(returning).get("last")).isEqualTo("2");
+            assertThat(appender.isRunning()).isTrue();
         }
     }
 

@@ -65,23 +65,9 @@ final class RecordedNodes {
     static Left run(Path folder, List<PeerAddress> addresses, Durability durability, int writes)
             throws IOException, InterruptedException {
         SyncRecorder recorder = SyncRecorder.create(folder);
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-XX:+UseSerialGC",
-                                "-XX:TieredStopAtLevel=1",
-                                "--enable-native-access=ALL-UNNAMED",
-                                "--sun-misc-unsafe-memory-access=allow",
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                RecordedNodes.class.getName(),
-                                recorder.root().toString(),
-                                durability.name()));
-        addresses.forEach(address -> command.add(address.nodeId() + ":" + address.port()));
-        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().putAll(recorder.environment());
-        Process process = builder.start();
+        List<String> arguments = new ArrayList<>(List.of(durability.name()));
+        addresses.forEach(address -> arguments.add(address.nodeId() + ":" + address.port()));
+        Process process = process(recorder, RecordedNodes.class, arguments).start();
         List<Write> acknowledged = new ArrayList<>();
         List<String> said = new ArrayList<>();
         try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
@@ -108,6 +94,24 @@ final class RecordedNodes {
             throw new IllegalStateException(String.join("\n", said));
         }
         return new Left(new PowerCut(recorder.root(), recorder.notes()), acknowledged);
+    }
+
+    /// Prepares a JVM whose fsyncs are recorded. The recorded folder precedes its other arguments.
+    static ProcessBuilder process(SyncRecorder recorder, Class<?> main, List<String> arguments) {
+        ProcessBuilder builder =
+                new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
+                        "--enable-native-access=ALL-UNNAMED",
+                        "--sun-misc-unsafe-memory-access=allow",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        main.getName(),
+                        recorder.root().toString());
+        builder.command().addAll(arguments);
+        builder.environment().putAll(recorder.environment());
+        return builder.redirectErrorStream(true);
     }
 
     /// What is written to a key.

@@ -114,6 +114,19 @@ class DiskFaultTest {
     }
 
     @Test
+    void oneFailedSyncInTheBackgroundEndsTheNode() {
+        TestCluster cluster = start("async-fails", 1, "[durability]\nmode = \"async\"\n");
+        for (int i = 0; i < KEYS; i++) {
+            put(cluster, 0, i);
+        }
+
+        cluster.breakLogDisk(0, DiskFaults.Mode.FAIL_ONCE);
+        var _ = putUntilItEnds(cluster, 0);
+
+        assertEndedForItsDisk(cluster, 0, LIMIT);
+    }
+
+    @Test
     void aFailedSyncOfTheStateEndsTheNodeAndNothingAcknowledgedIsLost() {
         TestCluster cluster = start("state-fails", 1, "[raft]\nsnapshot_threshold_entries = 100\n");
         faults.inject(

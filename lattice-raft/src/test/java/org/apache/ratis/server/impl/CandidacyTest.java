@@ -4,88 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lattice.raft.member.FreePorts;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.FutureTask;
-import java.util.stream.Stream;
-import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.protocol.RaftGroup;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.impl.LeaderElection.ConfAndTerm;
 import org.apache.ratis.server.impl.LeaderElection.Phase;
-import org.apache.ratis.server.impl.LeaderElection.ServerInterface;
-import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.statemachine.impl.BaseStateMachine;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// A real member of three, whose elections are played by the test, step by step, between what other members do to it.
 @Timeout(120)
-class CandidacyTest {
+class CandidacyTest extends SteppedMember {
     private static final long LATER_TERM = 7;
-
-    @TempDir Path root;
-
-    private RaftServer server;
-    private RaftServerImpl member;
-    private ServerInterface election;
-
-    @BeforeEach
-    void stand() throws IOException {
-        int port = FreePorts.next();
-        List<RaftPeer> peers =
-                Stream.of(port, FreePorts.next(), FreePorts.next())
-                        .map(p ->
-                                RaftPeer.newBuilder()
-                                        .setId("n" + p)
-                                        .setAddress("127.0.0.1:" + p)
-                                        .build())
-                        .toList();
-        RaftGroup group = RaftGroup.valueOf(RaftGroupId.randomId(), peers);
-        RaftProperties properties = new RaftProperties();
-        RaftServerConfigKeys.setStorageDir(properties, List.of(root.toFile()));
-        GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
-        GrpcConfigKeys.Server.setPort(properties, port);
-        server =
-                RaftServer.newBuilder()
-                        .setServerId(peers.getFirst().getId())
-                        .setGroup(group)
-                        .setOption(RaftStorage.StartupOption.FORMAT)
-                        .setStateMachine(new BaseStateMachine())
-                        .setProperties(properties)
-                        .build();
-        member = (RaftServerImpl) server.getDivision(group.getGroupId());
-        member.getRole().setLeaderElectionPause(true);
-        server.start();
-        awaitCandidacy();
-        election = ServerInterface.get(member);
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        server.close();
-    }
-
-    private void awaitCandidacy() {
-        await().forever().until(() -> member.getInfo().isCandidate());
-    }
-
-    /// What a request of a leader or of another candidate does. Without the member's lock it is a candidate again soon.
-    private void follow(long term) throws IOException {
-        var _ = member.changeToFollowerAndPersistMetadata(term, false, "test");
-    }
 
     private long storedTerm() throws IOException {
         Path folder = member.getRaftStorage().getStorageDir().getCurrentDir().toPath();
