@@ -7,6 +7,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.lattice.gateway.rpc.CheckedRequests;
 import io.lattice.gateway.security.DevCertificates;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;
@@ -90,7 +91,10 @@ final class PortFixture implements AutoCloseable {
                         new ClientPort.Listeners(
                                 List.of(new InetSocketAddress("127.0.0.1", 0)), plain, tls),
                         limits,
-                        node.services(),
+                        // As in a node, the port relies on this to refuse malformed messages.
+                        node.services().stream()
+                                .map(new CheckedRequests(limits.messageBytes())::check)
+                                .toList(),
                         interceptors,
                         filters,
                         UNTRACED,
