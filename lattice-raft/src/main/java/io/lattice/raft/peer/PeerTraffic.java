@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// counted by the other node's address. Incoming connections are counted by the Raft identity that
 /// their requests name. Counting a message costs two additions.
 ///
-/// Thread-safe. The instances are shared by the whole process, because gRPC's channels are
-/// configured once for all their users.
+/// Thread-safe. The instances are shared by the whole process.
 public final class PeerTraffic {
     /// The header that identifies the sender of requests to Lattice's own peer service.
     static final Metadata.Key<String> SENDER =

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Detects Ratis connections that are dead although the peer is alive, and makes Ratis reconnect.
+/// Detects Ratis connections that are dead although the peer is alive, and replaces them.
 ///
 /// Ratis relies on TCP, which retransmits less and less often while the network is down. After the
 /// network recovers, a connection can stay silent for as long again, up to two minutes. During that
