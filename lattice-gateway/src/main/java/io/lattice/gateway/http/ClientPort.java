@@ -215,9 +215,10 @@ public final class ClientPort {
         ClientRules rules = listeners.rules();
         List<ListeningSocket> sockets = listeners.sockets();
         List<ServerInterceptor> before = new ArrayList<>();
+        CertificateRequired certified =
+                new CertificateRequired(sockets.stream().anyMatch(ListeningSocket::isPlain));
         if (tls != null && tls.needsCertificate()) {
-            before.add(
-                    new CertificateRequired(sockets.stream().anyMatch(ListeningSocket::isPlain)));
+            before.add(certified);
         }
         before.addAll(interceptors);
         List<ServerServiceDefinition> guarded =
@@ -227,6 +228,7 @@ public final class ClientPort {
         Endpoints endpoints =
                 new Endpoints(
                         browsers,
+                        tls != null && tls.protectsPages() ? certified::isLetIn : _ -> true,
                         health,
                         metrics == null ? null : new MetricsPage(metrics),
                         rules.jsonGateway() ? new JsonGateway(guarded, tracers) : null);

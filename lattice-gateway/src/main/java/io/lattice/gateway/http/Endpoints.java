@@ -6,6 +6,8 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -16,10 +18,12 @@ import org.slf4j.LoggerFactory;
 /// metrics page.
 ///
 /// @param browsers the CORS and Host rules
+/// @param seesPages whether a connection may read the version and the metrics
 /// @param metrics the metrics page, or null if it is disabled
 /// @param gateway the JSON gateway, or null if it is disabled
 record Endpoints(
         BrowserAccess browsers,
+        Predicate<Attributes> seesPages,
         HealthEndpoints health,
         @Nullable MetricsPage metrics,
         @Nullable JsonGateway gateway) {
@@ -34,6 +38,11 @@ record Endpoints(
 
     private static final HttpReply UNKNOWN =
             HttpReply.text(HttpResponseStatus.NOT_FOUND, "404 page not found\n");
+    private static final Set<String> PAGES = Set.of("/metrics", "/version");
+    private static final HttpReply UNCERTIFIED =
+            HttpReply.text(
+                    HttpResponseStatus.UNAUTHORIZED,
+                    "lattice: a client certificate is required, and none was presented in the TLS handshake\n");
     private static final HttpReply FAILED =
             HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error\n");
 
@@ -92,6 +101,9 @@ record Endpoints(
                 exchange.reply(PREFLIGHT);
             } else if (clean != null) {
                 exchange.reply(HttpReply.redirect(clean));
+            } else if (PAGES.contains(exchange.path())
+                    && !seesPages.test(exchange.stream().attributes())) {
+                exchange.reply(UNCERTIFIED);
             } else if (metrics != null && exchange.path().equals("/metrics")) {
                 metrics.serve(exchange);
             } else if ((gateway == null || !gateway.serve(exchange))

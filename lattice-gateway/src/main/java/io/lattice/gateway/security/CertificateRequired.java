@@ -41,7 +41,8 @@ public final class CertificateRequired implements ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    private boolean isLetIn(Attributes attributes) {
+    /// Returns whether the connection with these attributes is admitted.
+    public boolean isLetIn(Attributes attributes) {
         SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         if (session == null) {
             return plainToo;

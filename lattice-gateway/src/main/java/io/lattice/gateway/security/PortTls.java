@@ -30,8 +30,7 @@ import javax.net.ssl.TrustManager;
 /// context's session tickets would let clients resume without another certificate check. It would
 /// also keep advertising its original CAs, which clients use to select their certificate.
 public final class PortTls implements TlsReloader.Use {
-    private final ClientAuth certificates;
-    private final boolean needsCertificate;
+    private final Certificates certificates;
     private final List<String> protocols;
 
     // These three fields are guarded by this.
@@ -43,14 +42,12 @@ public final class PortTls implements TlsReloader.Use {
 
     private PortTls(
             TlsMaterial material,
-            ClientAuth certificates,
-            boolean needsCertificate,
+            Certificates certificates,
             List<String> versions,
             List<String> cipherSuites,
             List<String> protocols)
             throws IOException {
         this.certificates = certificates;
-        this.needsCertificate = needsCertificate;
         this.versions = List.copyOf(versions);
         this.cipherSuites = List.copyOf(cipherSuites);
         this.protocols = List.copyOf(protocols);
@@ -62,6 +59,8 @@ public final class PortTls implements TlsReloader.Use {
     public enum Certificates {
         /// The handshake fails without a certificate, as in etcd.
         STRICT,
+        /// Like [#NEEDED], but the version and the metrics need a certificate too.
+        EXCEPT_HEALTH,
         /// Calls without a certificate are refused. The connection is still accepted, because the
         /// health endpoints need no certificate.
         NEEDED,
@@ -85,12 +84,7 @@ public final class PortTls implements TlsReloader.Use {
             throws IOException {
         return new PortTls(
                 material,
-                switch (certificates) {
-                    case STRICT -> ClientAuth.REQUIRE;
-                    case NEEDED, TAKEN -> ClientAuth.OPTIONAL;
-                    case NONE -> ClientAuth.NONE;
-                },
-                certificates == Certificates.STRICT || certificates == Certificates.NEEDED,
+                certificates,
                 versions,
                 cipherSuites,
                 // The server's order of preference decides. It is the same as etcd's.
@@ -103,8 +97,7 @@ public final class PortTls implements TlsReloader.Use {
     public static PortTls forNodes(TlsMaterial material) throws IOException {
         return new PortTls(
                 material,
-                ClientAuth.REQUIRE,
-                true,
+                Certificates.STRICT,
                 List.of("TLSv1.2", "TLSv1.3"),
                 List.of(),
                 // A caller that offers both may be a gRPC client.
@@ -131,7 +124,12 @@ public final class PortTls implements TlsReloader.Use {
 
     /// Returns whether calls without a client certificate are refused.
     public boolean needsCertificate() {
-        return needsCertificate;
+        return certificates == Certificates.NEEDED || protectsPages();
+    }
+
+    /// Returns whether the version and the metrics are refused without a client certificate.
+    public boolean protectsPages() {
+        return certificates == Certificates.STRICT || certificates == Certificates.EXCEPT_HEALTH;
     }
 
     /// Returns the context to use for an incoming connection.
@@ -180,7 +178,12 @@ public final class PortTls implements TlsReloader.Use {
                 .ciphers(
                         Http2SecurityUtil.CIPHERS.stream().filter(this::isSpoken).toList(),
                         SupportedCipherSuiteFilter.INSTANCE)
-                .clientAuth(certificates)
+                .clientAuth(
+                        switch (certificates) {
+                            case STRICT -> ClientAuth.REQUIRE;
+                            case EXCEPT_HEALTH, NEEDED, TAKEN -> ClientAuth.OPTIONAL;
+                            case NONE -> ClientAuth.NONE;
+                        })
                 .protocols(versions)
                 .applicationProtocolConfig(
                         new ApplicationProtocolConfig(

@@ -15,12 +15,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// What the ports of `bin/etcd` serve, refuse, log and count when they have a CA and are strict.
+/// What the ports of `bin/etcd` serve, refuse, log and count when they have a CA. The shared member
+/// is strict.
 class SecuredPortsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -74,6 +76,42 @@ class SecuredPortsTest {
 
         awaitLog("rejected connection on client endpoint: remote-addr=127.0.0.1:");
         awaitLog("rejected connection on peer endpoint: remote-addr=127.0.0.1:");
+    }
+
+    @Test
+    void byDefaultOnlyTheHealthEndpointsServeWithoutACertificate() {
+        List<String> urls =
+                List.of("https://127.0.0.1:" + Ports.free(), "https://127.0.0.1:" + Ports.free());
+        String options =
+                "etcd --data-dir=%s --cert-file=%s --key-file=%s --trusted-ca-file=%s"
+                                .formatted(
+                                        CLUSTERS.directory("default"),
+                                        tls.serverCertificate(),
+                                        tls.serverKey(),
+                                        tls.ca())
+                        + " --listen-client-urls=%s --advertise-client-urls=%1$s --listen-metrics-urls=%s"
+                                .formatted(urls.toArray())
+                        + " --listen-peer-urls=%s --initial-advertise-peer-urls=%1$s --initial-cluster=default=%1$s"
+                                .formatted("http://127.0.0.1:" + Ports.free());
+        try (var _ =
+                ServerProcess.start(
+                        "default",
+                        command(Tools.lattice(), options),
+                        Map.of(),
+                        CLUSTERS.directory("default.log"))) {
+            for (String url : urls) {
+                Awaitility.await()
+                        .atMost(LIMIT)
+                        .until(() -> curl(url + "/readyz --fail").exit() == 0);
+                for (String path : List.of("/metrics", "/%6detrics?a=b", "/version")) {
+                    Awaitility.await()
+                            .atMost(LIMIT)
+                            .until(() -> curl(url + path + as("client")).out().contains("etcd"));
+                    assertThat(curl(url + path).out())
+                            .startsWith("lattice: a client certificate is required");
+                }
+            }
+        }
     }
 
     @Test

@@ -260,6 +260,8 @@ public record LatticeConfig(
     public enum ClientCertificates {
         /// The handshake fails without a certificate.
         STRICT,
+        /// Only the health endpoints need no certificate.
+        EXCEPT_HEALTH,
         /// Only the health, version and metrics endpoints need no certificate.
         REQUIRED,
         /// A client without a certificate is treated like a client that no tenant lists.

@@ -16,6 +16,8 @@ import org.tomlj.Toml;
 /// Collects the Lattice configuration keys derived from etcd options. It remembers which option
 /// each key came from, so that error messages can name the option instead of the key.
 final class OptionSettings {
+    private static final String CLIENT_CERTIFICATES = "LATTICE_LISTENERS_GRPC_CLIENT_CERTIFICATES";
+
     private final GivenOptions options;
     private final List<String> notices;
     private final Map<String, String> settings = new LinkedHashMap<>();
@@ -95,8 +97,11 @@ final class OptionSettings {
                                 && !name.startsWith("LATTICE_ENCRYPTION_")
                                 && !name.startsWith("LATTICE_UPGRADE_")
                                 && !name.equals("LATTICE_ADMIN_IDENTITIES")
-                                && !name.equals("LATTICE_LISTENERS_GRPC_CLIENT_CERTIFICATES")
+                                && !name.equals(CLIENT_CERTIFICATES)
                                 && !name.equals("LATTICE_TENANTS_DEFAULT_TENANT_OPEN"));
+        if (settings.containsKey("listeners.grpc.client_ca_path")) {
+            obeyed.putIfAbsent(CLIENT_CERTIFICATES, "except_health");
+        }
         try {
             return ConfigLoader.load("", "etcd", workingDirectory, obeyed, settings);
         } catch (ConfigException e) {

@@ -41,6 +41,7 @@ final class ClientPortMapping {
         PortTls.Certificates clients =
                 switch (config.grpc().clientCertificates()) {
                     case STRICT -> PortTls.Certificates.STRICT;
+                    case EXCEPT_HEALTH -> PortTls.Certificates.EXCEPT_HEALTH;
                     case REQUIRED -> PortTls.Certificates.NEEDED;
                     case OPTIONAL -> PortTls.Certificates.TAKEN;
                     case NONE -> PortTls.Certificates.NONE;

@@ -99,7 +99,7 @@ class EtcdCommandLineTest {
                 .containsExactly(new HostPort("127.0.0.1", 2379), new HostPort("10.0.0.1", 2379));
         assertThat(config.grpc().tls()).isEqualTo(tls);
         assertThat(config.grpc().clientCertificates())
-                .isEqualTo(LatticeConfig.ClientCertificates.REQUIRED);
+                .isEqualTo(LatticeConfig.ClientCertificates.EXCEPT_HEALTH);
         assertThat(config.cluster().tls()).isEqualTo(tls);
         assertThat(config.cluster().peers())
                 .hasToString("[m1=https://10.0.0.1:2380, m2=https://10.0.0.2:2380]");
