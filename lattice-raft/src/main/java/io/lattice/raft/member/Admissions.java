@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -125,8 +126,8 @@ final class Admissions {
         // A node of version 0.2.0 cannot be promoted, and may not vote until it has caught up.
         boolean listener = request.getListener() || probe.getMembershipVersion() > 0;
         MemberSet current = MemberSet.of(configuration);
-        MemberSet changed = current.with(ConfiguredPeers.peer(raftId, address), listener);
-        if (!listener && !hasMajorityThatKeepsUp(changed)) {
+        RaftPeer newcomer = ConfiguredPeers.peer(raftId, address);
+        if (!listener && !hasMajorityThatKeepsUp(current.with(newcomer, false))) {
             return refused(
                     "%s runs a version of Lattice that cannot join group %s safely, because the majority would depend on it at once: upgrade that node"
                             .formatted(RaftId.parse(raftId).node(), group));
@@ -138,6 +139,7 @@ final class Admissions {
                     group,
                     request.getListener() ? " as a listener" : "");
             prepare(raftId);
+            MemberSet changed = current.stepTowards(newcomer, listener);
             var _ = changes.change(current, changed).thenRun(() -> adding.remove(raftId));
         }
         return PENDING;

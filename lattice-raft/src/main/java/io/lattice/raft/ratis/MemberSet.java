@@ -122,6 +122,16 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
         return listener ? new MemberSet(voters, changed) : new MemberSet(changed, listeners);
     }
 
+    /// Returns the next members on the way to [#with]. A former voter is removed in a step of its
+    /// own, because the voters may differ by only one: a leader that is elected during a change
+    /// leaves the joint configuration at once, even if it is not committed.
+    public MemberSet stepTowards(RaftPeer peer, boolean listener) {
+        return formerVoter(peer)
+                .filter(_ -> !listener)
+                .map(this::without)
+                .orElseGet(() -> with(peer, listener));
+    }
+
     /// Returns a description for log messages.
     @Override
     public String toString() {
