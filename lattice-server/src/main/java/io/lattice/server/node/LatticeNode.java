@@ -192,7 +192,7 @@ public final class LatticeNode {
                         RaftMapping.settings(config, placements, dialing),
                         open ->
                                 StoreOptions.shared(
-                                        Math.max(open, placements.size()),
+                                        StoreOptions.shares(placements.size(), open),
                                         files.tables(),
                                         config.limits().storeThreads()),
                         config.raft().snapshotThresholdEntries(),

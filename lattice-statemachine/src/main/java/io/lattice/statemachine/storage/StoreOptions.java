@@ -51,6 +51,17 @@ public record StoreOptions(
         return forHeap(Runtime.getRuntime().maxMemory(), groups, tables, threads);
     }
 
+    /// Returns the number of groups to pass to [#shared] for a store that opens now. An open store
+    /// cannot shrink. Later stores therefore get ever smaller fractions, which add up to less than
+    /// the fractions of the first ones.
+    ///
+    /// @param first the number of groups with which the process started
+    /// @param open the number of its groups now, including this one
+    public static int shares(int first, int open) {
+        int initial = Math.max(1, first);
+        return open <= initial ? initial : Math.ceilDiv(open * (open - 1), initial);
+    }
+
     /// Returns the options for one group in a process with the given maximum heap, which is a quarter
     /// of the process's memory budget. `docs/performance.md` has a table of the sizes.
     ///

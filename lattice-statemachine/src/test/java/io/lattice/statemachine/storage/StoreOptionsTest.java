@@ -2,9 +2,11 @@ package io.lattice.statemachine.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StoreOptionsTest {
     /// All sizes are in MiB.
@@ -25,6 +27,17 @@ class StoreOptionsTest {
         assertThat(options.blockCacheBytes() >> 20).isEqualTo(blocks);
         assertThat(options.memtableBytes() >> 20).isEqualTo(memtables);
         assertThat(options.recordCacheBytes() >> 20).isEqualTo(records);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 3, 20})
+    void groupsThatOpenLaterAtMostDoubleTheCaches(int first) {
+        assertThat(
+                        IntStream.rangeClosed(1, 1_000)
+                                .mapToDouble(open -> 1.0 / StoreOptions.shares(first, open))
+                                .sum())
+                .isBetween(1.9, 2.0);
+        assertThat(StoreOptions.shares(first, first + 1)).isEqualTo(first + 1);
     }
 
     @Test
