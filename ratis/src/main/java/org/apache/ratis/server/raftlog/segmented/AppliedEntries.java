@@ -52,7 +52,9 @@ public final class AppliedEntries {
         }
         LogSegment open = log.getRaftLogCache().getOpenSegment();
         if (open != null) {
-            open.evictUpTo(log.getFlushIndex(), WAITING_BYTES);
+            // Until a truncation is written, the flush index counts the replaced entries. The
+            // segment then holds one request, which exceeds the bound only by its last entry.
+            open.evictUpTo(Math.min(log.getFlushIndex(), open.getEndIndex() - 1), WAITING_BYTES);
         }
     }
 }
