@@ -4,7 +4,6 @@ import io.lattice.statemachine.raft.LogExtent;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
 ///   still returns the data but marks its pages as clean, so another fsync would do nothing.
 public final class LogRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
-    private static final int COPY_BYTES = 64 << 10;
+
     private static final String OPEN = "log_inprogress_";
     private static final Pattern SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)|" + OPEN + "(\\d+)");
 
@@ -95,22 +94,10 @@ public final class LogRepair {
         return extent;
     }
 
-    /// Replaces a segment by a synced copy. `Files.copy` and `transferTo` might share the blocks that
-    /// were never written.
+    /// Replaces a segment by a synced copy.
     private static void rewrite(Path segment) throws IOException {
-        Path scratch = segment.resolveSibling("segment.tmp");
-        try {
-            try (InputStream in = Files.newInputStream(segment);
-                    OutputStream out = Files.newOutputStream(scratch)) {
-                byte[] buffer = new byte[COPY_BYTES];
-                for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                    out.write(buffer, 0, count);
-                }
-            }
-            FileTrees.sync(scratch);
-            FileTrees.moveOver(scratch, segment);
-        } finally {
-            Files.deleteIfExists(scratch);
+        try (InputStream in = Files.newInputStream(segment)) {
+            FileTrees.replace(segment, in, segment.resolveSibling("segment.tmp"));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.raft.log;
 
+import io.lattice.statemachine.raft.CommittedConfiguration;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,7 +12,6 @@ import java.util.stream.Stream;
 /// Ratis does not have the log open, except for the fsync of a log that Ratis has just created.
 public final class RaftFolders {
     private static final String PROMISES = "raft-meta";
-    private static final String CONFIGURATION = "raft-meta.conf";
     private static final String FIRST_SEGMENT = "log_inprogress_0";
 
     private final Path wal;
@@ -34,7 +34,7 @@ public final class RaftFolders {
 
     /// Returns whether Ratis has stored a configuration beside the log.
     public boolean hasConfiguration() {
-        return Files.exists(log().resolve(CONFIGURATION));
+        return Files.exists(new CommittedConfiguration(log()).file());
     }
 
     /// Moves the log to the folder `log` in a directory, and leaves behind an empty log with the

@@ -30,6 +30,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.impl.SnapshotInstallation;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -112,6 +113,7 @@ public final class RatisServer {
             BiConsumer<String, Throwable> fatal)
             throws IOException {
         RatisInternals.resolve();
+        SnapshotInstallation.resolve();
         this.channels = new PeerChannels(tls);
         this.availability =
                 new PeerAvailability(groups::allAppenders, settings.electionTimeoutMax());

@@ -27,7 +27,8 @@ public record CommittedConfiguration(Path logFolder) {
     /// The name of the file in the folder of a received snapshot.
     static final String RECEIVED = "configuration";
 
-    private Path file() {
+    /// Returns the file, which may not exist.
+    public Path file() {
         return logFolder.resolve("raft-meta.conf");
     }
 

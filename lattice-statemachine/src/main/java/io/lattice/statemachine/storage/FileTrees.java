@@ -1,6 +1,9 @@
 package io.lattice.statemachine.storage;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +20,8 @@ import java.util.stream.Stream;
 /// File system helpers that create, replace and fsync files and folders so that they survive a
 /// power loss, and that delete directory trees. The JDK has no single call for either.
 public final class FileTrees {
+    private static final int COPY_BYTES = 64 << 10;
+
     private FileTrees() {}
 
     /// Creates a folder and its missing parents so that they survive a power loss.
@@ -54,8 +59,20 @@ public final class FileTrees {
 
     /// Replaces a file atomically and durably, through the given temporary file in the same folder.
     public static void replace(Path file, byte[] content, Path scratch) throws IOException {
+        replace(file, new ByteArrayInputStream(content), scratch);
+    }
+
+    /// Replaces a file like [#replace(Path, byte[], Path)], by the rest of a stream.
+    public static void replace(Path file, InputStream content, Path scratch) throws IOException {
         try {
-            Files.write(scratch, content);
+            try (OutputStream out = Files.newOutputStream(scratch)) {
+                // `transferTo` might share the blocks of a file instead of writing new ones.
+                byte[] buffer = new byte[COPY_BYTES];
+                for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {
+                    out.write(buffer, 0, count);
+                }
+            }
+
             sync(scratch);
             moveOver(scratch, file);
         } finally {

@@ -23,6 +23,9 @@ public final class SnapshotInstallation {
 
     private SnapshotInstallation() {}
 
+    /// Initializes this class, so that a node fails at its start if Ratis lacks the private field.
+    public static void resolve() {}
+
     private static VarHandle updaterStateField() {
         try {
             return MethodHandles.privateLookupIn(StateMachineUpdater.class, MethodHandles.lookup())
