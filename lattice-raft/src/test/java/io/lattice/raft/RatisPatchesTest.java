@@ -100,7 +100,11 @@ class RatisPatchesTest {
     @Test
     void appliedEntriesLeaveTheCacheAndAreReadFromTheFile() throws Exception {
         String value = "v".repeat(100_000);
-        try (TestNodes nodes = nodesIn(root)) {
+        // Ratis itself evicts closed segments.
+        try (TestNodes nodes =
+                new TestNodes(nodeId ->
+                        TestNode.settings(root, nodeId, addresses)
+                                .withLongElectionTimeoutsAndSegmentsOf(8 << 20))) {
             nodes.start(addresses);
             TestNode node = nodes.awaitLeader();
             node.put("first", value);

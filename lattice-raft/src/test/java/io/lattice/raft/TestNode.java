@@ -127,6 +127,10 @@ public final class TestNode implements AutoCloseable {
 
         /// The same with election timeouts that a busy machine does not reach.
         Plan withLongElectionTimeouts() {
+            return withLongElectionTimeoutsAndSegmentsOf(raft.ratis().segmentSizeBytes());
+        }
+
+        Plan withLongElectionTimeoutsAndSegmentsOf(long segmentBytes) {
             RatisSettings ratis = raft.ratis();
             return new Plan(
                     new RaftSettings(
@@ -138,7 +142,7 @@ public final class TestNode implements AutoCloseable {
                                     ratis.moreBinds(),
                                     Duration.ofSeconds(2),
                                     Duration.ofSeconds(4),
-                                    ratis.segmentSizeBytes(),
+                                    segmentBytes,
                                     ratis.logRetainedEntries(),
                                     ratis.syncPause()),
                             raft.writes(),

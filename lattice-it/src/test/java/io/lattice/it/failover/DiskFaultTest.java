@@ -11,6 +11,9 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,8 +117,12 @@ class DiskFaultTest {
     }
 
     @Test
-    void oneFailedSyncInTheBackgroundEndsTheNode() {
-        TestCluster cluster = start("async-fails", 1, "[durability]\nmode = \"async\"\n");
+    void oneFailedSyncInTheBackgroundEndsTheNode() throws IOException {
+        TestCluster cluster = start("async-fails", 1, "");
+        cluster.terminate(0);
+        Path config = cluster.node(0).config();
+        Files.writeString(config, Files.readString(config).replace("\"quorum\"", "\"async\""));
+        Clusters.restartEnded(cluster);
         for (int i = 0; i < KEYS; i++) {
             put(cluster, 0, i);
         }

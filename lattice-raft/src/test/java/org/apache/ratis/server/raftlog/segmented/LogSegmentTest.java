@@ -67,6 +67,27 @@ class LogSegmentTest {
         }
     }
 
+    /// After a truncation, the flush index may count an entry that is not in the file yet.
+    @Test
+    void theNewestEntryStaysCachedHoweverLargeItIs() throws Exception {
+        try (SegmentedRaftLog log = open()) {
+            append(log, new Random(0), 2_000).forEach(CompletableFuture::join);
+            LogEntryProto.Builder large =
+                    LogEntryProto.newBuilder().setTerm(term).setIndex(expected.size());
+            large.getStateMachineLogEntryBuilder()
+                    .setLogData(ByteString.copyFrom(new byte[17 << 20]));
+            log.appendEntry(large.build()).join();
+
+            AppliedEntries applied = new AppliedEntries();
+            for (LogEntryProto entry : expected) {
+                applied.add(entry, () -> log);
+            }
+
+            assertThat(LogReader.cached(log, 0)).isNull();
+            assertThat(LogReader.cached(log, large.getIndex())).isNotNull();
+        }
+    }
+
     @Test
     void aDamagedEntryIsNotReturned() throws Exception {
         try (SegmentedRaftLog log = reopenedWith(1)) {
@@ -100,6 +121,8 @@ class LogSegmentTest {
         RaftProperties properties = new RaftProperties();
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(300_000));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, Integer.MAX_VALUE);
+        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
+                properties, SizeInBytes.valueOf(32 << 20));
         RaftStorage storage =
                 RaftStorage.newBuilder()
                         .setDirectory(root.toFile())
