@@ -13,7 +13,7 @@ import (
 
 const (
 	durationMin    = time.Minute
-	sampleInterval = 2 * time.Minute
+	sampleInterval = 3 * time.Minute
 	// The verdict needs two samples in each third of the run.
 	samplesMin, samplesMax = 6, 60
 )

@@ -41,6 +41,9 @@ func newWriter(ctx context.Context, via *node, group string) (step, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := fillKeyCache(ctx, client); err != nil {
+		return nil, err
+	}
 	go func() {
 		for ctx.Err() == nil {
 			for range client.Watch(ctx, "key/", clientv3.WithPrefix(), clientv3.WithProgressNotify()) {
@@ -53,6 +56,27 @@ func newWriter(ctx context.Context, via *node, group string) (step, error) {
 		_, err := client.Txn(ctx).Then(clientv3.OpPut(fmt.Sprint("key/", number), string(value)), clientv3.OpDelete(fmt.Sprint("key/", number-liveKeys))).Commit()
 		return err
 	}, nil
+}
+
+// fillKeyCache writes and deletes many keys. The group's cache of keys would otherwise grow for hours before it reaches its bound.
+func fillKeyCache(ctx context.Context, client *clientv3.Client) error {
+	const transactions, keysEach = 320, 128
+	for number := range transactions {
+		var puts []clientv3.Op
+		for key := range keysEach {
+			puts = append(puts, clientv3.OpPut(fmt.Sprint("filler/", number, "/", key), ""))
+		}
+		if err := retry(ctx, func(ctx context.Context) error {
+			_, err := client.Txn(ctx).Then(puts...).Commit()
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return retry(ctx, func(ctx context.Context) error {
+		_, err := client.Delete(ctx, "filler/", clientv3.WithPrefix())
+		return err
+	})
 }
 
 // createSessionTenant creates the tenant whose clients log in.
