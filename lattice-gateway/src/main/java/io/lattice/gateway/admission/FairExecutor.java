@@ -1,8 +1,6 @@
 package io.lattice.gateway.admission;
 
 import java.util.ArrayDeque;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +22,7 @@ public final class FairExecutor {
     private final int threadsMax;
     private volatile int laneThreadsMax;
     private final int waitingMax;
-    private final Map<Integer, Lane> lanes = new ConcurrentHashMap<>();
+    private final PerKeyspace<Lane> lanes = new PerKeyspace<>(_ -> new Lane());
     // Guarded by this.
     private final ArrayDeque<Lane> turns = new ArrayDeque<>();
     private int workers;
@@ -50,7 +48,7 @@ public final class FairExecutor {
 
     /// Returns the executor for the tenant with this keyspace (the tenant's numeric key prefix).
     public Executor of(int keyspace) {
-        return lanes.computeIfAbsent(keyspace, _ -> new Lane());
+        return lanes.of(keyspace);
     }
 
     private void work() {

@@ -19,7 +19,14 @@ public final class Pool {
     private final Limit limit;
     private final Capacity capacity;
     private final Capacity.Bound bound;
+
+    /// The shares that count: those of the tenants, and others until they are unused.
     private final Map<Integer, Share> shares = new ConcurrentHashMap<>();
+
+    /// Lets a tenant that returns get the share to which its earlier calls still refer.
+    private final PerKeyspace<Share> referred =
+            new PerKeyspace<>(keyspace -> new Share(this, keyspace));
+
     private volatile long reserve;
     private volatile long shared;
     private volatile IntToLongFunction stored = _ -> 0;
@@ -40,6 +47,9 @@ public final class Pool {
         long each = Math.max(1, bound.value() / 2 / count);
         reserve = each;
         shared = Math.max(bound.value() / 2, bound.value() - each * count);
+        shares.entrySet()
+                .removeIf(entry ->
+                        !tenants.containsKey(entry.getKey()) && entry.getValue().used() <= 0);
         tenants.forEach((keyspace, name) -> of(keyspace).boundBy(capacity.ofTenant(limit, name)));
     }
 
@@ -54,9 +64,7 @@ public final class Pool {
     /// Returns the share of the tenant with this keyspace.
     public Share of(int keyspace) {
         Share share = shares.get(keyspace);
-        return share != null
-                ? share
-                : shares.computeIfAbsent(keyspace, _ -> new Share(this, keyspace));
+        return share != null ? share : shares.computeIfAbsent(keyspace, referred::of);
     }
 
     /// Returns the bound for all tenants together.

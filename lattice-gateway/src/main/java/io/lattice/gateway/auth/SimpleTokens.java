@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -78,7 +79,7 @@ final class SimpleTokens implements Tokens, TokenListener {
 
     @Override
     public synchronized @Nullable Requester find(Tenant tenant, String token, long authRevision) {
-        Token known = of(tenant.keyspace()).get(token);
+        Token known = tokens.getOrDefault(tenant.keyspace(), Map.of()).get(token);
         long now = nanoClock.getAsLong();
         if (known == null || isOver(known, now)) {
             return null;
@@ -136,10 +137,11 @@ final class SimpleTokens implements Tokens, TokenListener {
     @Override
     public synchronized void takenAll(int keyspace) {
         remove(keyspace, _ -> true);
+        tokens.remove(keyspace);
     }
 
     @Override
     public synchronized void lost() {
-        tokens.keySet().forEach(this::takenAll);
+        List.copyOf(tokens.keySet()).forEach(this::takenAll);
     }
 }

@@ -11,6 +11,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.rpc.CommandResponder;
@@ -42,12 +43,9 @@ import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -61,10 +59,9 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final RequestLimits limits;
     private final WritePacer writes;
     private final LinearizableGate gate;
-    private final IntFunction<ChunkedRead.ReadContext> newPlace;
 
     /// The read context of each keyspace.
-    private final Map<Integer, ChunkedRead.ReadContext> places = new ConcurrentHashMap<>();
+    private final PerKeyspace<ChunkedRead.ReadContext> places;
 
     /// Creates the service for one Raft group.
     ///
@@ -83,8 +80,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         this.group = group;
         this.limits = limits;
         this.writes = writes;
-        this.newPlace =
-                keyspace ->
+        this.places =
+                new PerKeyspace<>(keyspace ->
                         new ChunkedRead.ReadContext(
                                 group,
                                 headers,
@@ -92,7 +89,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                                 scans.of(keyspace),
                                 reads,
                                 limits.requestBytes(),
-                                Caller.UNKNOWN);
+                                Caller.UNKNOWN));
     }
 
     /// Returns the generated service binding, with custom bindings for the methods that may respond
@@ -206,8 +203,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
     }
 
     private ChunkedRead.ReadContext place() {
-        return places.computeIfAbsent(Tenant.current().keyspace(), newPlace::apply)
-                .of(Credentials.current());
+        return places.of(Tenant.current().keyspace()).of(Credentials.current());
     }
 
     private static <A extends MessageLite> A whole(

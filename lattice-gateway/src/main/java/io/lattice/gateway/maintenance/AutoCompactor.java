@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +55,11 @@ public final class AutoCompactor {
     public void poll() {
         try {
             boolean leads = group.view().isReadyLeader();
-            for (Tenant tenant : tenants.get()) {
+            List<Tenant> present = tenants.get();
+            histories
+                    .keySet()
+                    .retainAll(present.stream().map(Tenant::keyspace).collect(Collectors.toSet()));
+            for (Tenant tenant : present) {
                 History history = follow(tenant);
                 if (history != null) {
                     poll(tenant, history, leads);

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,7 +100,10 @@ public final class SpaceKeeper implements AutoCloseable {
     public void poll() {
         try {
             StateStore store = group.store();
-            for (Tenant tenant : tenants.get()) {
+            List<Tenant> present = tenants.get();
+            spaces.keySet()
+                    .retainAll(present.stream().map(Tenant::keyspace).collect(Collectors.toSet()));
+            for (Tenant tenant : present) {
                 if (tenant.quota().storedBytes() == 0) {
                     spaces.remove(tenant.keyspace());
                 } else {

@@ -1,6 +1,7 @@
 package io.lattice.gateway.rpc;
 
 import io.grpc.Status;
+import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import java.time.Duration;
@@ -8,9 +9,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the memory held by responses that clients have not read yet, across all connections of a
@@ -29,7 +28,7 @@ public final class ResponseMemory {
     private final Pool pool;
     private final Duration patience;
     private final Duration patienceWhenShort;
-    private final Map<Integer, Account> accounts = new ConcurrentHashMap<>();
+    private final PerKeyspace<Account> accounts;
     private volatile boolean anyWaiting;
 
     // Guarded by this.
@@ -54,6 +53,7 @@ public final class ResponseMemory {
     ///     needed
     public ResponseMemory(Pool pool, Duration patience, Duration patienceWhenShort) {
         this.pool = pool;
+        this.accounts = new PerKeyspace<>(keyspace -> new Account(pool.of(keyspace)));
         this.patience = patience;
         this.patienceWhenShort = patienceWhenShort;
     }
@@ -71,10 +71,7 @@ public final class ResponseMemory {
 
     /// Returns the account of the tenant that owns this keyspace (the ID of a tenant's data).
     public Account of(int keyspace) {
-        Account account = accounts.get(keyspace);
-        return account != null
-                ? account
-                : accounts.computeIfAbsent(keyspace, _ -> new Account(pool.of(keyspace)));
+        return accounts.of(keyspace);
     }
 
     /// One tenant's share of the response memory, with its queue of waiting claims.

@@ -10,6 +10,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
@@ -29,9 +30,7 @@ import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.RefusalException;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
@@ -40,8 +39,7 @@ import java.util.function.Supplier;
 /// manually instead of through the generated base class.
 public final class WatchService implements BindableService {
     private final GroupHandle group;
-    private final IntFunction<WatchContext> newContext;
-    private final Map<Integer, WatchContext> contexts = new ConcurrentHashMap<>();
+    private final PerKeyspace<WatchContext> contexts;
     private final StreamDirectory streams = new StreamDirectory();
     private volatile boolean stopping;
 
@@ -60,8 +58,8 @@ public final class WatchService implements BindableService {
             ResponseMemory memory,
             Pool watchers) {
         this.group = group;
-        this.newContext =
-                keyspace ->
+        this.contexts =
+                new PerKeyspace<>(keyspace ->
                         new WatchContext(
                                 group.watches(),
                                 keyspace,
@@ -71,7 +69,7 @@ public final class WatchService implements BindableService {
                                 history.of(keyspace),
                                 memory.of(keyspace),
                                 watchers.of(keyspace),
-                                watchLimits.apply(keyspace));
+                                watchLimits.apply(keyspace)));
     }
 
     /// Returns the read barrier for watch creation. A watch with a start revision is served
@@ -126,7 +124,7 @@ public final class WatchService implements BindableService {
         WatchStream stream =
                 WatchStream.open(
                         (ServerCallStreamObserver<WatchFrame>) responses,
-                        contexts.computeIfAbsent(Tenant.current().keyspace(), newContext::apply),
+                        contexts.of(Tenant.current().keyspace()),
                         packs,
                         control,
                         permit(Tenant.current().keyspace()),

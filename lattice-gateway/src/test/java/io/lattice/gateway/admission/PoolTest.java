@@ -2,6 +2,7 @@ package io.lattice.gateway.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -55,6 +56,21 @@ class PoolTest {
 
         assertThat(pool.of(2).tryTake(40)).isTrue();
         assertThat(pool.of(2).tryTake(1)).isFalse();
+    }
+
+    @Test
+    void onlyTheUnusedShareOfATenantThatHasLeftIsForgotten() {
+        Pool pool = pool(Map.of("limits.leases_max", 100L), "stays", "unused", "holds", "returns");
+        WeakReference<Share> unused = new WeakReference<>(pool.of(2));
+        pool.of(3).add(7);
+        Share referred = pool.of(4);
+
+        pool.divide(Map.of(1, "stays"));
+
+        System.gc();
+        assertThat(unused.get()).isNull();
+        assertThat(pool.of(3).used()).isEqualTo(7);
+        assertThat(pool.of(4)).isSameAs(referred);
     }
 
     @Test
