@@ -295,6 +295,26 @@ class GroupRecoveryTest {
         awaitValue(0, "default", "saved");
     }
 
+    @Test
+    void anEmptiedNodeIsReadyOnlyOnceItsOtherGroupCanLoseTheNext() {
+        grown = GrownCluster.start(CLUSTERS, "rejoined", 3, 3, "");
+        cluster = grown.cluster();
+        grown.createGroup("g2", 0, 1, 2);
+        create("acme", "g2", "kept");
+        cluster.kill(2);
+        cluster.wipe(2);
+        cluster.startNode(2);
+
+        List<String> probe =
+                List.of("curl", "-sf", "--noproxy", "*", cluster.clientUrl(2) + "/readyz");
+        grown.await(
+                "the emptied node is ready",
+                () -> Command.run(GrownCluster.LIMIT, probe).exit() == 0);
+        cluster.kill(1);
+
+        awaitValue(0, "acme", "kept");
+    }
+
     private void emptyFirstGroup() {
         cluster.kill(0);
         cluster.wipe(0);

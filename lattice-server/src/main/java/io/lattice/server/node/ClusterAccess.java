@@ -224,7 +224,8 @@ final class ClusterAccess implements AutoCloseable {
                 .build();
     }
 
-    private boolean reaches(String group) throws InterruptedException {
+    /// Returns whether a member of a group responds.
+    boolean reaches(String group) throws InterruptedException {
         return !group.isEmpty()
                 && !Blocking.askAll(
                                 Set.of(group),

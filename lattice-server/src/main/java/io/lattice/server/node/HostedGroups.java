@@ -185,6 +185,11 @@ final class HostedGroups {
                 && manifest.groups().values().stream().noneMatch(group -> group.hasNode(nodeId));
     }
 
+    /// Returns whether this node is still opening a group, which includes joining it.
+    synchronized boolean isOpening(String group) {
+        return opening.containsKey(group);
+    }
+
     private boolean isNew(Placement placement) {
         return !host.hasDataOf(RaftMapping.group(node.config(), placement));
     }

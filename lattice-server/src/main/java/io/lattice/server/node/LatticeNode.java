@@ -115,6 +115,7 @@ public final class LatticeNode {
     private final Passwords passwords;
     private final HealthStatusManager health = new HealthStatusManager();
     private final TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL);
+    private final PendingJoins joins;
     private final NodeStatus status;
     private final RequestIds requestIds = new RequestIds();
     private final RoutingCounts routing = new RoutingCounts();
@@ -232,7 +233,8 @@ public final class LatticeNode {
                         access.adminParts().backups().imports(),
                         BuildVersion.lattice(),
                         MaintenanceService.ETCD_VERSION);
-        this.status = new NodeStatus(groups, tenants, manifests.source());
+        this.joins = new PendingJoins(groups, access);
+        this.status = new NodeStatus(groups, tenants, manifests.source(), joins);
         HealthEndpoints endpoints = new HealthEndpoints(status);
         // Opening the groups may take long, and liveness probes need a response in the meantime.
         this.telemetry = openTelemetry(endpoints, clientTls);
@@ -272,6 +274,7 @@ public final class LatticeNode {
                         new ClientPort.Listeners(sockets.bound(), clientTls, config.grpc().rules()),
                         admission,
                         endpoints);
+        joins.start(tenants.get().all());
         status.serving(true);
         certificates.start();
         groups.start();
@@ -503,6 +506,7 @@ public final class LatticeNode {
         observer.drain(NodeSnapshot.Drain.DRAINING);
         health.enterTerminalState();
         status.serving(false);
+        joins.close();
         certificates.close();
 
         try {

@@ -29,9 +29,15 @@ final class NodeStatus implements NodeHealth {
     private final HostedGroups groups;
     private final LiveTenants tenants;
     private final ManifestSource manifests;
+    private final PendingJoins joins;
     private volatile boolean serving;
 
-    NodeStatus(HostedGroups groups, LiveTenants tenants, ManifestSource manifests) {
+    NodeStatus(
+            HostedGroups groups,
+            LiveTenants tenants,
+            ManifestSource manifests,
+            PendingJoins joins) {
+        this.joins = joins;
         this.groups = groups;
         this.tenants = tenants;
         this.manifests = manifests;
@@ -151,7 +157,7 @@ final class NodeStatus implements NodeHealth {
 
     @Override
     public boolean learns() {
-        return groups.served().stream().anyMatch(HostedGroup::learns);
+        return !joins.isEmpty() || groups.served().stream().anyMatch(HostedGroup::learns);
     }
 
     @Override
