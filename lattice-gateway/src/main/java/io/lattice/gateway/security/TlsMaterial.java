@@ -52,6 +52,7 @@ public record TlsMaterial(
     static final String STORE = "JKS";
 
     private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTHENTICATION = "1.3.6.1.5.5.7.3.2";
 
     /// Ed25519 and Ed448.
     private static final String EDWARDS = "EdDSA";
@@ -162,9 +163,18 @@ public record TlsMaterial(
 
     /// Returns whether the certificate allows server authentication or has no extended key usage.
     public boolean isForServers() throws IOException {
+        return allows(SERVER_AUTHENTICATION);
+    }
+
+    /// Returns whether the certificate allows client authentication or has no extended key usage.
+    public boolean isForClients() throws IOException {
+        return allows(CLIENT_AUTHENTICATION);
+    }
+
+    private boolean allows(String usage) throws IOException {
         try {
             List<String> usages = chain.getFirst().getExtendedKeyUsage();
-            return usages == null || usages.contains(SERVER_AUTHENTICATION);
+            return usages == null || usages.contains(usage);
         } catch (CertificateParsingException e) {
             throw new IOException("the certificate's usages can't be read", e);
         }

@@ -55,6 +55,19 @@ class TlsMaterialTest {
         assertThat(TlsMaterial.problems(files)).isEmpty();
     }
 
+    @Test
+    void readsTheUsages() throws IOException {
+        TlsMaterial client =
+                TlsMaterial.load(
+                        DevCertificates.createCa(
+                                        Files.createDirectory(directory.resolve("other")),
+                                        Instant.now())
+                                .createClient("c"));
+
+        assertThat(client.isForClients()).isTrue();
+        assertThat(client.isForServers()).isFalse();
+    }
+
     /// As HAProxy has it, and as editors on Windows save it.
     @ParameterizedTest
     @CsvSource({"true, ''", "false, ''", "true, \uFEFF"})

@@ -1,7 +1,11 @@
 package io.lattice.server.takeover;
 
+import io.grpc.Status;
+import io.lattice.gateway.security.TlsFiles;
+import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.server.client.ClusterAddress;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.client.EtcdException;
 import io.lattice.server.etcdflags.DirectorySwap;
 import io.lattice.server.etcdflags.EtcdCommandLine;
 import io.lattice.server.etcdflags.OptionException;
@@ -17,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /// Rehearses the takeover of a running etcd member, and prints a line for each step. It uses the
 /// takeover's own code for the options, the files and the conversion. An instance runs once.
@@ -86,6 +91,13 @@ public final class TakeoverCheck {
             return "the options, the log and the members are understood";
         });
         step(() -> checkFolder(start.folder(), etcd));
+        TlsFiles peerTls = start.config().cluster().tls();
+        if (peerTls != null && etcd.members().size() > 1) {
+            step(() ->
+                    checkCaller(
+                            Objects.requireNonNullElse(
+                                    start.config().cluster().callerTls(), peerTls)));
+        }
         try (LiveMembers live = new LiveMembers(address, etcd)) {
             for (EtcdMember voter : etcd.members()) {
                 if (!voter.learner() && !voter.name().isEmpty()) {
@@ -97,6 +109,15 @@ public final class TakeoverCheck {
                 step(() -> convert(member, live.nearest()));
             }
         }
+    }
+
+    private static String checkCaller(TlsFiles caller) throws IOException {
+        if (!TlsMaterial.load(caller).isForClients()) {
+            throw new IOException(
+                    "found the peer certificate %s without the usage clientAuth; allowed one with it, or --peer-client-cert-file"
+                            .formatted(caller.chain()));
+        }
+        return "the peer certificate may call other members";
     }
 
     private static String checkFolder(Path folder, EtcdDirectory etcd) throws IOException {
@@ -135,6 +156,12 @@ public final class TakeoverCheck {
     private void step(Step step) throws InterruptedException {
         try {
             out.println("OK:      " + step.run());
+        } catch (EtcdException e) {
+            problem(
+                    e.getMessage()
+                            + (e.hasCode(Status.Code.PERMISSION_DENIED)
+                                    ? ". The check needs the role root: add --user root"
+                                    : ""));
         } catch (IOException | StorageException e) {
             problem(String.valueOf(e.getMessage()));
         }
