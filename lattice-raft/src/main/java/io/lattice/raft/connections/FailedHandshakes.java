@@ -7,6 +7,7 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.security.cert.CertPathBuilderException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -49,6 +50,13 @@ public final class FailedHandshakes {
         // The message of this exception contains all bytes sent, including passwords.
         if (cause instanceof NotSslRecordException) {
             return "plain text on a port with TLS";
+        }
+        if (cause instanceof CertPathBuilderException) {
+            return "the caller's certificate is signed by an unknown authority";
+        }
+        // OpenSSL sends its alert unencrypted in TLS 1.3, and BoringSSL cannot read it.
+        if (String.valueOf(cause.getMessage()).endsWith("BAD_PACKET_LENGTH")) {
+            return "the caller ended the handshake, perhaps because it does not trust this node's CA";
         }
         return Ascii.truncate(
                 cause.getClass().getSimpleName() + ": " + cause.getMessage(),

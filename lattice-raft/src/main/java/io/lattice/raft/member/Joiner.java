@@ -75,8 +75,10 @@ record Joiner(
                         wanted.name(),
                         accepted == null
                                 ? String.join("; ", obstacles)
-                                : "fetching the data, which reach log entry "
-                                        + view.flushedIndex());
+                                : view.flushedIndex() < 0
+                                        ? "fetching the data"
+                                        : "fetching the data, which reach log entry "
+                                                + view.flushedIndex());
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }

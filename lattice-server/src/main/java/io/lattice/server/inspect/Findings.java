@@ -319,7 +319,7 @@ final class Findings {
         if (report.getOpenToUnlisted()) {
             warning(
                     "The cluster is open: a certificate that was never listed may use the default tenant, and administer all tenants unless admin.identities is set.",
-                    "`lattice cluster close --admin IDENTITY` closes it. List the default tenant's clients first. See docs/security.md.");
+                    "`lattice cluster close --admin IDENTITY` closes it. Finish a held upgrade and list the default tenant's clients first. See docs/security.md.");
         }
         if (report.getManifestRefused()) {
             warning(

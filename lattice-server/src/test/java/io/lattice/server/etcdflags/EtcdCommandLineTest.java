@@ -110,7 +110,7 @@ class EtcdCommandLineTest {
         assertThat(config.limits().watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
         assertThat(start.notices())
                 .containsExactly(
-                        "--peer-client-cert-auth has no effect here: always so, if peer URLs are https");
+                        "--peer-client-cert-auth has no effect here: peers always need a certificate if their URLs are https");
     }
 
     @Test
