@@ -57,12 +57,16 @@ func (t Tail) Extend(model []byte, count, segmentBytes int) error {
 	if err != nil {
 		return err
 	}
+	// A node computes an entry's size from its parsed form, so no field may occur twice.
+	uncalled, err := withoutField(entry.Bytes(entryCommand), commandCall)
+	if err != nil {
+		return err
+	}
 	first := t.first + int64(len(t.entries))
 	copies := make([][]byte, count)
 	for i := range copies {
 		index := first + int64(i)
-		// Of two values of a field, the later one counts.
-		command := slices.Concat(entry.Bytes(entryCommand), message.Integer(commandCall, index))
+		command := slices.Concat(uncalled, message.Integer(commandCall, index))
 		copies[i] = slices.Concat(message.Integer(entryTerm, entry.Number(entryTerm)), message.Integer(entryIndex, index),
 			message.Texts(entryCommand, string(command)))
 	}
@@ -73,6 +77,20 @@ func (t Tail) Extend(model []byte, count, segmentBytes int) error {
 		errs = append(errs, t.write(first+int64(start), copies[start:end], end == count))
 	}
 	return errors.Join(errs...)
+}
+
+func withoutField(encoded []byte, unwanted protowire.Number) (kept []byte, err error) {
+	for len(encoded) > 0 {
+		number, _, length := protowire.ConsumeField(encoded)
+		if length < 0 {
+			return nil, protowire.ParseError(length)
+		}
+		if number != unwanted {
+			kept = append(kept, encoded[:length]...)
+		}
+		encoded = encoded[length:]
+	}
+	return kept, nil
 }
 
 func (t Tail) write(first int64, entries [][]byte, open bool) error {
