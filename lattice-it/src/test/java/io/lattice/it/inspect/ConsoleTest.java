@@ -223,6 +223,29 @@ class ConsoleTest {
 
     @Test
     @Order(4)
+    void listsAreWholeAlthoughTheNodeEndsEachPageEarly() {
+        open("tenants");
+        browser.see("quorum");
+        // With a limit of one row, the node responds as it does when its time for a page is over.
+        browser.run(
+                """
+                window.plainFetch = fetch;
+                window.fetch = (url, call) =>
+                    plainFetch(url, { ...call, body: call.body.replace(/"limit":\\d+/, '"limit":1') });
+                """);
+        try {
+            open("keys?key=" + SampleData.DEPLOYMENT);
+            browser.see("minions/", "secrets/", "/services/");
+            open("leases");
+            browser.see("holds it", "waits behind 1");
+            assertThat(browser.text()).doesNotContain("Next page");
+        } finally {
+            browser.run("window.fetch = plainFetch");
+        }
+    }
+
+    @Test
+    @Order(5)
     void anEditThatSomebodyOvertakesIsRefusedAndKeepsTheLease() throws IOException {
         String key = "/locks/billing/694d9a1f2c7b3e01";
         long lease = data.get(key).getLease();
@@ -244,7 +267,7 @@ class ConsoleTest {
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void aDeletedPrefixComesBackByUndo() throws IOException {
         open("keys?folder=/registry/minions/");
         browser.click("button", "Delete all keys");
@@ -278,7 +301,7 @@ class ConsoleTest {
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void hostileKeysAndValuesStayText() {
         String markup = "<img src=x onerror=window.broken=1><script>window.broken=1<\\/script>";
         data.put("/odd/<b>bold<b>&=#%", markup);
@@ -318,7 +341,7 @@ class ConsoleTest {
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void requestsWithoutTheTokenOrFromElsewhereAreRefused() {
         String browse = console.origin() + "/api/browse";
         String token = "-HX-Lattice-Token: " + console.token();
@@ -341,7 +364,7 @@ class ConsoleTest {
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void withoutWriteNothingCanBeChangedAndADeadConsoleGreysThePage() throws IOException {
         try (ConsoleProcess readOnly =
                 ConsoleProcess.start(
@@ -368,7 +391,7 @@ class ConsoleTest {
     }
 
     @Test
-    @Order(9)
+    @Order(10)
     void aKilledNodeIsNamedAndTheLiveListGoesOn() throws IOException {
         open("changes?prefix=/after/");
         browser.see("No recent changes");

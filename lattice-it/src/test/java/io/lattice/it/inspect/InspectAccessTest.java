@@ -55,6 +55,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -145,6 +146,22 @@ class InspectAccessTest {
                 acme, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
+    /// Merges the pages of a scan, because a busy node may end a page after any step.
+    @SuppressWarnings("unchecked") // A message's builder builds that message's type.
+    private static <Q extends Message> Message allPages(Function<Q, Message> method, Q request) {
+        Message page = method.apply(request);
+        var from = request.getDescriptorForType().findFieldByName("from");
+        var next = page.getDescriptorForType().findFieldByName("next");
+        Message.Builder all = page.toBuilder();
+        while (page.hasField(next)) {
+            page =
+                    method.apply(
+                            (Q) request.toBuilder().setField(from, page.getField(next)).build());
+            all.mergeFrom(page);
+        }
+        return all.build();
+    }
+
     /// Returns a call of each method, by its name, for the keys with a prefix.
     private static Map<String, Supplier<Message>> calls(Channel channel, String prefix) {
         InspectGrpc.InspectBlockingStub inspect =
@@ -153,20 +170,23 @@ class InspectAccessTest {
                 Map.of(
                         "Browse",
                                 () ->
-                                        inspect.browse(
+                                        allPages(
+                                                inspect::browse,
                                                 BrowseRequest.newBuilder()
                                                         .setPrefix(bytes(prefix))
                                                         .build()),
                         "Search",
                                 () ->
-                                        inspect.search(
+                                        allPages(
+                                                inspect::search,
                                                 SearchRequest.newBuilder()
                                                         .setPrefix(bytes(prefix))
                                                         .setText(bytes("o"))
                                                         .build()),
                         "History",
                                 () ->
-                                        inspect.history(
+                                        allPages(
+                                                inspect::history,
                                                 HistoryRequest.newBuilder()
                                                         .setKey(
                                                                 bytes(
@@ -176,18 +196,21 @@ class InspectAccessTest {
                                                         .build()),
                         "Changes",
                                 () ->
-                                        inspect.changes(
+                                        allPages(
+                                                inspect::changes,
                                                 ChangesRequest.newBuilder()
                                                         .setPrefix(bytes(prefix))
                                                         .build()),
                         "Usage",
                                 () ->
-                                        inspect.usage(
+                                        allPages(
+                                                inspect::usage,
                                                 UsageRequest.newBuilder()
                                                         .setPrefix(bytes(prefix))
                                                         .setDepth(2)
                                                         .build()),
-                        "Leases", () -> inspect.leases(LeasesRequest.getDefaultInstance()),
+                        "Leases",
+                                () -> allPages(inspect::leases, LeasesRequest.getDefaultInstance()),
                         "Watchers", () -> inspect.watchers(WatchersRequest.getDefaultInstance()),
                         "Load", () -> inspect.load(LoadRequest.getDefaultInstance()),
                         "Status",

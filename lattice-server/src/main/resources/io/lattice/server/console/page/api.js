@@ -46,3 +46,17 @@ export async function call(name, request = {}, { signal, onMessage } = {}) {
   }
   return last;
 }
+
+/**
+ * Returns a page with up to `request.limit` rows in its field `rows`. A busy node ends a page early, so this asks for
+ * the rest. It makes at most one call for each row.
+ */
+export async function fullPage(name, rows, request, options) {
+  const page = { [rows]: [], ...(await call(name, request, options)) };
+  for (let calls = 1; page.next && page[rows].length < request.limit && calls < request.limit; calls++) {
+    const rest = await call(name, { ...request, limit: request.limit - page[rows].length, from: page.next }, options);
+    page[rows].push(...(rest[rows] ?? []));
+    page.next = rest.next;
+  }
+  return page;
+}

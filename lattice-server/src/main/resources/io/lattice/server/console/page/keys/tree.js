@@ -1,4 +1,4 @@
-import { call } from "/api.js";
+import { fullPage } from "/api.js";
 import { foldersOf, toWire } from "/bytes.js";
 import { keyCount, number } from "/format.js";
 import { Rows, rowOf } from "/keys/rows.js";
@@ -21,8 +21,8 @@ function useFolders(at) {
     latest.current.set(prefix, request);
     update({ loading: true, error: null });
     try {
-      const page = await call("browse", request);
-      const entries = [...(before?.entries ?? []), ...(page.entries ?? [])];
+      const page = await fullPage("browse", "entries", request);
+      const entries = [...(before?.entries ?? []), ...page.entries];
       update({ entries, next: page.next, total: page.total ?? before.total, loading: false });
     } catch (error) {
       update({ error, loading: false });

@@ -1,4 +1,4 @@
-import { call } from "/api.js";
+import { fullPage } from "/api.js";
 import { fromWire, shown } from "/bytes.js";
 import { count, duration, keyCount, leaseId, number } from "/format.js";
 import { useLoad } from "/hooks.js";
@@ -55,8 +55,8 @@ function claimsOf(leases) {
 
 export function Leases({ params: { from } }) {
   const request = { limit: PAGE_LEASES, from: from && { revision: from } };
-  const result = useLoad((signal) => call("leases", request, { signal }), [from], 2000);
-  const content = ({ leases = [], total, next }) => {
+  const result = useLoad((signal) => fullPage("leases", "leases", request, { signal }), [from], 2000);
+  const content = ({ leases, total, next }) => {
     const claims = claimsOf(leases);
     const table = html`<${Table} label="Leases" columns=${LEASES} rows=${leases} />`;
     return html`
