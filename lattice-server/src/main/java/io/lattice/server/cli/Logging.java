@@ -85,6 +85,7 @@ final class Logging {
                 .forEach(target -> {
                     Appender<ILoggingEvent> appender = appender(context, telemetry, form, target);
                     appender.addFilter(new LateLines());
+                    appender.addFilter(new CancelledAppends());
                     root.addAppender(appender);
                 });
         auditLog(context, telemetry.auditLog());
@@ -100,6 +101,19 @@ final class Logging {
             return context.getLogger(line.getLoggerName()).isEnabledFor(line.getLevel())
                     ? FilterReply.NEUTRAL
                     : FilterReply.DENY;
+        }
+    }
+
+    /// A filter that drops Ratis' warning of a stream that the leader has cancelled, as each leader
+    /// does when it stops or steps down. The node reports a lost peer and a new leader itself.
+    private static final class CancelledAppends extends Filter<ILoggingEvent> {
+        @Override
+        public FilterReply decide(ILoggingEvent line) {
+            return line.getLoggerName().endsWith(".GrpcServerProtocolService")
+                            && line.getFormattedMessage().contains("APPEND_ENTRIES onError")
+                            && line.getFormattedMessage().endsWith("CANCELLED: client cancelled")
+                    ? FilterReply.DENY
+                    : FilterReply.NEUTRAL;
         }
     }
 

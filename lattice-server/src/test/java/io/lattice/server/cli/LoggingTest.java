@@ -158,6 +158,22 @@ class LoggingTest {
     }
 
     @Test
+    void aLeaderThatEndsItsStreamsLeavesNoWarning() {
+        log(LogLevel.INFO, false);
+        var ratis =
+                LoggerFactory.getLogger("org.apache.ratis.grpc.server.GrpcServerProtocolService");
+        String line =
+                "n1: APPEND_ENTRIES onError, lastRequest: null: io.grpc.StatusRuntimeException: {}";
+
+        ratis.warn(line, "CANCELLED: client cancelled");
+        ratis.warn(line, "INTERNAL: broken frame");
+
+        assertThat(captured.toString(StandardCharsets.UTF_8))
+                .contains("broken frame")
+                .doesNotContain("client cancelled");
+    }
+
+    @Test
     void javaLoggingGoesTheSameWay() {
         log(LogLevel.INFO, false);
 
