@@ -267,6 +267,49 @@ class TakeoverTest {
         assertThat(members.await(0, "member", "list").lines()).hasSize(1);
     }
 
+    @Test
+    @Tag("faults")
+    void theCheckRefusesAPeerCertificateThatCannotCallOthers() {
+        members.startEtcd(0, "n0", cluster(2));
+        members.startEtcd(1, "n1", cluster(2));
+        members.await(0, "put", "k", "v");
+        Path certificate = members.path("peer.crt");
+        Path key = members.path("peer.key");
+        var _ =
+                Command.run(
+                                EtcdMembers.LIMIT,
+                                List.of(
+                                        "openssl",
+                                        "req",
+                                        "-x509",
+                                        "-newkey",
+                                        "rsa:2048",
+                                        "-nodes",
+                                        "-subj",
+                                        "/CN=n0",
+                                        "-addext",
+                                        "extendedKeyUsage=serverAuth",
+                                        "-addext",
+                                        "subjectAltName=IP:127.0.0.1",
+                                        "-keyout",
+                                        key.toString(),
+                                        "-out",
+                                        certificate.toString()))
+                        .orThrow();
+
+        Command.Result refused =
+                members.check(
+                        0,
+                        "n0",
+                        cluster(2),
+                        "--peer-cert-file=" + certificate,
+                        "--peer-key-file=" + key,
+                        "--peer-trusted-ca-file=" + certificate);
+
+        assertThat(refused.exit()).isOne();
+        assertThat(refused.out()).contains("without the usage clientAuth");
+    }
+
     /// The members n0 and n1 differ as healthy ones may: in a password's salt, and in the least TTL.
     /// Another value in the database of n2 stands for damage.
     @Test

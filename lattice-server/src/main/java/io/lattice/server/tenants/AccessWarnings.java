@@ -22,7 +22,7 @@ final class AccessWarnings {
                 .filter(access -> access.getState() == AccessStatus.State.OPEN)
                 .ifPresent(access ->
                         err.printf(
-                                "lattice: warning: the cluster is open: every certificate that was never listed may use the default tenant%s. `lattice cluster close --admin IDENTITY` closes it%n",
+                                "lattice: warning: the cluster is open: every certificate that was never listed may use the default tenant%s. `lattice cluster close --admin IDENTITY` closes it, once any upgrade is finished%n",
                                 access.getConfiguredAdministratorsCount() == 0
                                         ? " and administer all tenants"
                                         : ""));

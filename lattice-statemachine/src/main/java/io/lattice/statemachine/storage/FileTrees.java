@@ -72,7 +72,6 @@ public final class FileTrees {
                     out.write(buffer, 0, count);
                 }
             }
-
             sync(scratch);
             moveOver(scratch, file);
         } finally {
