@@ -95,7 +95,7 @@ public final class ClientPort {
         private final Listeners listeners;
         private final Limits limits;
         private final ConnectionCount count;
-        private final FailedHandshakes failedHandshakes = new FailedHandshakes("client");
+        private final FailedHandshakes failedHandshakes;
         private final Endpoints endpoints;
         private final @Nullable UnaryMethods fastPath;
         private final List<ServerTransportFilter> filters;
@@ -105,6 +105,7 @@ public final class ClientPort {
         Connections(
                 Listeners listeners,
                 Limits limits,
+                FailedHandshakes failedHandshakes,
                 Endpoints endpoints,
                 @Nullable UnaryMethods fastPath,
                 List<ServerTransportFilter> filters,
@@ -114,6 +115,7 @@ public final class ClientPort {
             this.count =
                     new ConnectionCount(
                             "client port", limits.connections(), limits.connectionsBound());
+            this.failedHandshakes = failedHandshakes;
             this.endpoints = endpoints;
             this.fastPath = fastPath;
             this.filters = List.copyOf(filters);
@@ -215,8 +217,10 @@ public final class ClientPort {
         ClientRules rules = listeners.rules();
         List<ListeningSocket> sockets = listeners.sockets();
         List<ServerInterceptor> before = new ArrayList<>();
+        FailedHandshakes failedHandshakes = new FailedHandshakes("client");
         CertificateRequired certified =
-                new CertificateRequired(sockets.stream().anyMatch(ListeningSocket::isPlain));
+                new CertificateRequired(
+                        sockets.stream().anyMatch(ListeningSocket::isPlain), failedHandshakes);
         if (tls != null && tls.needsCertificate()) {
             before.add(certified);
         }
@@ -246,6 +250,7 @@ public final class ClientPort {
                 new Connections(
                         listeners,
                         limits,
+                        failedHandshakes,
                         endpoints,
                         fastPath,
                         allFilters,

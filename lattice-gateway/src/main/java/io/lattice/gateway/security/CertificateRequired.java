@@ -7,28 +7,29 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.lattice.raft.connections.FailedHandshakes;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A gRPC interceptor that refuses calls from clients that presented no TLS certificate. It only
 /// checks for presence, because the handshake has already verified any certificate. Plaintext calls
 /// are either all allowed or all refused, as configured.
 public final class CertificateRequired implements ServerInterceptor {
-    private static final Logger LOG = LoggerFactory.getLogger(CertificateRequired.class);
     private static final Status MISSING =
             Status.UNAUTHENTICATED.withDescription(
                     "lattice: a client certificate is required, and none was presented in the TLS"
                             + " handshake");
 
     private final boolean plainToo;
+    private final FailedHandshakes refusals;
 
     /// Creates the interceptor.
     ///
     /// @param plainToo whether plaintext calls, which cannot present a certificate, are allowed
-    public CertificateRequired(boolean plainToo) {
+    /// @param refusals logs the callers that presented no certificate
+    public CertificateRequired(boolean plainToo, FailedHandshakes refusals) {
         this.plainToo = plainToo;
+        this.refusals = refusals;
     }
 
     @Override
@@ -41,7 +42,7 @@ public final class CertificateRequired implements ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    /// Returns whether the connection with these attributes is admitted.
+    /// Returns whether the connection with these attributes is admitted, and logs a refusal.
     public boolean isLetIn(Attributes attributes) {
         SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         if (session == null) {
@@ -49,8 +50,8 @@ public final class CertificateRequired implements ServerInterceptor {
         }
         try {
             return session.getPeerCertificates().length > 0;
-        } catch (SSLPeerUnverifiedException e) {
-            LOG.debug("a call without a client certificate", e);
+        } catch (SSLPeerUnverifiedException _) {
+            refusals.reportNoCertificate(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
             return false;
         }
     }

@@ -93,7 +93,7 @@ class SecuredPortsTest {
                                 .formatted(urls.toArray())
                         + " --listen-peer-urls=%s --initial-advertise-peer-urls=%1$s --initial-cluster=default=%1$s"
                                 .formatted("http://127.0.0.1:" + Ports.free());
-        try (var _ =
+        try (var member =
                 ServerProcess.start(
                         "default",
                         command(Tools.lattice(), options),
@@ -111,6 +111,12 @@ class SecuredPortsTest {
                             .startsWith("lattice: a client certificate is required");
                 }
             }
+            Awaitility.await()
+                    .atMost(LIMIT)
+                    .untilAsserted(() ->
+                            assertThat(member.logText())
+                                    .containsPattern(
+                                            "remote-addr=127.0.0.1:.*presented no certificate"));
         }
     }
 

@@ -46,6 +46,11 @@ public final class FailedHandshakes {
         }
     }
 
+    /// Reports a caller that was refused for want of a certificate, where etcd's handshake would fail.
+    public void reportNoCertificate(@Nullable SocketAddress remote) {
+        log(remote, "the caller presented no certificate");
+    }
+
     private static String reason(Throwable cause) {
         // The message of this exception contains all bytes sent, including passwords.
         if (cause instanceof NotSslRecordException) {
