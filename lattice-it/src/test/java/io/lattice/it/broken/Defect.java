@@ -136,9 +136,7 @@ enum Defect {
     /// A new tenant gets no id, so it is known only by its name.
     NO_TENANT_ID(
             new Detour(
-                    "io.lattice.gateway.placement.TenantCreation",
-                    "TenantCreation.id",
-                    "giveNoId")),
+                    "io.lattice.server.placement.TenantCreation", "TenantCreation.id", "giveNoId")),
 
     /// An identity that was taken off has the rights of one that was never listed.
     NO_REVOCATION(

@@ -10,7 +10,7 @@ import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.TenantDefaults;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.gateway.placement.CatalogStore;
+import io.lattice.server.placement.CatalogStore;
 import java.util.SortedSet;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;

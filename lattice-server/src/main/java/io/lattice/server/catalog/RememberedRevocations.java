@@ -3,7 +3,7 @@ package io.lattice.server.catalog;
 import com.google.common.collect.Comparators;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.LiveTenants;
-import io.lattice.gateway.placement.AccessChanges;
+import io.lattice.server.placement.AccessChanges;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -2,9 +2,9 @@ package io.lattice.server.catalog;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.gateway.placement.FormerNames;
 import io.lattice.proto.peer.NameRecord;
 import io.lattice.proto.peer.NameRecords;
+import io.lattice.server.placement.FormerNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.lattice.server.node;
 
-import io.lattice.gateway.admin.HostedTenant;
-import io.lattice.gateway.admin.ImportProgress;
 import io.lattice.proto.admin.TenantBackup;
+import io.lattice.server.admin.HostedTenant;
+import io.lattice.server.admin.ImportProgress;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.observability.BackupState;
 import io.lattice.statemachine.keyspace.Keyspace;

@@ -1,7 +1,5 @@
 package io.lattice.server.node;
 
-import io.lattice.gateway.admin.HostedTenant;
-import io.lattice.gateway.admin.ImportProgress;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.MemberIds;
@@ -10,6 +8,8 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.metrics.PeerLink;
 import io.lattice.raft.ratis.RaftView;
+import io.lattice.server.admin.HostedTenant;
+import io.lattice.server.admin.ImportProgress;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.EtcdLog;
 import io.lattice.server.observability.NodeSnapshot;

@@ -1,7 +1,7 @@
 package io.lattice.server.observability;
 
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
 import io.prometheus.client.Collector;
 import java.util.HashMap;
 import java.util.List;

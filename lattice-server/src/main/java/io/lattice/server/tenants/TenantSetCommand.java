@@ -1,9 +1,9 @@
 package io.lattice.server.tenants;
 
-import io.lattice.gateway.placement.AccessChanges;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.client.EtcdClient;
+import io.lattice.server.placement.AccessChanges;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.lattice.server.backup.commands;
 
 import com.google.common.base.Splitter;
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.terminal.Confirmation;
 import io.lattice.server.time.Durations;

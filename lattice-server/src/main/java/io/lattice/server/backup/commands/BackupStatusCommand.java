@@ -1,10 +1,10 @@
 package io.lattice.server.backup.commands;
 
 import com.google.protobuf.util.JsonFormat;
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.terminal.ClusterConnection;
 import io.lattice.server.terminal.Table;
 import io.lattice.server.time.Durations;

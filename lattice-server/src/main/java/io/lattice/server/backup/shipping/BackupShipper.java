@@ -1,13 +1,13 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.cp.document.ManifestDocuments;
-import io.lattice.gateway.admin.HostedTenant;
-import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.proto.peer.NameRecords;
 import io.lattice.raft.ClusterLife;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.config.BackupConfig;
+import io.lattice.server.placement.ErasureRecorder;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.lattice.server.backup.shipping;
 
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;

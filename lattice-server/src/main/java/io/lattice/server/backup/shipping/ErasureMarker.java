@@ -1,11 +1,11 @@
 package io.lattice.server.backup.shipping;
 
 import io.grpc.Deadline;
-import io.lattice.gateway.placement.ErasureRecorder;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.placement.ErasureRecorder;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.time.Duration;

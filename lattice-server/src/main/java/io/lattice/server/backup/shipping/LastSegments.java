@@ -1,8 +1,8 @@
 package io.lattice.server.backup.shipping;
 
 import com.google.common.collect.Comparators;
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;

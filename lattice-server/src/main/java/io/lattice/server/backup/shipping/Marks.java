@@ -1,9 +1,9 @@
 package io.lattice.server.backup.shipping;
 
 import com.google.common.base.Ascii;
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.BackupMarkOrBuilder;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.TimelineId;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;

@@ -1,7 +1,7 @@
 package io.lattice.server.backup.shipping;
 
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TenantFolder;

@@ -1,6 +1,6 @@
 package io.lattice.server.backup.shipping;
 
-import io.lattice.gateway.admin.HostedTenant;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;

@@ -1,8 +1,8 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.gateway.admin.HostedTenant;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Catalog;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Owners;

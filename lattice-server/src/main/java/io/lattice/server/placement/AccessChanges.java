@@ -1,0 +1,102 @@
+package io.lattice.server.placement;
+
+import io.grpc.Status;
+import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.Revocations;
+import io.lattice.cp.manifest.AccessRules;
+import io.lattice.gateway.admission.Admitted;
+import io.lattice.gateway.admission.Client;
+import io.lattice.proto.admin.AccessStatus;
+import io.lattice.proto.admin.UpdateTenantRequest;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+
+/// Closes the cluster, completes revocations, and describes who may use it. The methods block, and throw
+/// [StatusRuntimeException]. Thread-safe.
+public final class AccessChanges {
+    private static final int ADMINISTRATORS_MAX = 100;
+
+    private final ClusterCatalog catalog;
+
+    public AccessChanges(ClusterCatalog catalog) {
+        this.catalog = catalog;
+    }
+
+    /// Replaces the administrators. Those that are left out are revoked.
+    public AccessStatus close(List<String> administrators, Admitted caller)
+            throws InterruptedException {
+        if (administrators.isEmpty() || administrators.size() > ADMINISTRATORS_MAX) {
+            throw ClusterCatalog.refusal(
+                    Status.INVALID_ARGUMENT,
+                    "found %d administrators; allowed 1 to %d"
+                            .formatted(administrators.size(), ADMINISTRATORS_MAX));
+        }
+        if (caller.client().identities().isEmpty()) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found a caller without a client certificate, which a closed cluster would lock out; allowed a call over TLS with the certificate of one of the administrators");
+        }
+        catalog.requireIdentities(catalog.read());
+        var _ =
+                catalog.store((draft, _) ->
+                        draft.setAccess(
+                                draft.access().toBuilder()
+                                        .clearAdministrators()
+                                        .addAllAdministrators(new TreeSet<>(administrators))
+                                        .build()));
+        Set<String> unconfirmed = new RevocationFence(catalog).enforce(_ -> true);
+        return describe(false, caller).toBuilder().addAllUnconfirmedNodes(unconfirmed).build();
+    }
+
+    /// Makes a stored update hold on every node, if it may have revoked an identity.
+    public void enforce(UpdateTenantRequest update) throws InterruptedException {
+        if (changesIdentities(update)) {
+            var _ = new RevocationFence(catalog).enforce(update.getName()::equals);
+        }
+    }
+
+    /// Returns whether an update concerns a tenant's certificates or server names.
+    public static boolean changesIdentities(UpdateTenantRequest update) {
+        return update.getSettings().hasIdentities()
+                || update.getResetList().stream().anyMatch(path -> path.startsWith("identities"));
+    }
+
+    /// Makes one attempt to store the revocations that only nodes remember. It needs feature level 4.
+    ///
+    /// @param configured tests whether configuration files define the tenants, which then stays so
+    public void storeRemembered(BooleanSupplier configured) throws InterruptedException {
+        CatalogStore.Version seen = catalog.read();
+        DocumentDraft remembered = seen.draft();
+        DocumentDraft draft = seen.draft();
+        Revocations.add(catalog.accessInForce(), remembered);
+        Revocations.record(remembered, draft);
+        if (!draft.equals(seen.draft()) && catalog.hasIdentities(seen)) {
+            if (configured.getAsBoolean()) {
+                draft.tenants().clear();
+            }
+            var _ = seen.replaceBy(ClusterCatalog.validated(draft));
+        }
+    }
+
+    /// Describes the access to the node that the caller has called.
+    ///
+    /// @param confirm whether all nodes are made to read the documents
+    public AccessStatus describe(boolean confirm, Admitted caller) throws InterruptedException {
+        AccessStatus.Builder status = AccessStatus.newBuilder();
+        if (confirm) {
+            status.addAllUnconfirmedNodes(catalog.announce());
+        }
+        AccessRules access = catalog.accessInForce();
+        if (caller.client().kind() == Client.Kind.INSECURE) {
+            status.setState(AccessStatus.State.INSECURE);
+        } else if (!caller.rules().isOpen(access)) {
+            status.setState(AccessStatus.State.CLOSED);
+        }
+        return status.addAllAdministrators(new TreeSet<>(access.administrators()))
+                .addAllConfiguredAdministrators(new TreeSet<>(caller.rules().identities()))
+                .addAllRevoked(new TreeSet<>(access.revoked()))
+                .build();
+    }
+}

@@ -1,0 +1,274 @@
+package io.lattice.server.placement;
+
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.lattice.cp.document.ManifestDocuments;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.groups.GroupClient;
+import io.lattice.proto.admin.EraseCopyRequest;
+import io.lattice.proto.admin.EraseTenantResponse;
+import io.lattice.proto.admin.TenantCopy;
+import io.lattice.proto.admin.TenantStatus;
+import io.lattice.proto.admin.UpdateTenantRequest;
+import io.lattice.proto.command.ResidenceStep;
+import io.lattice.proto.manifest.TenantDocument;
+import io.lattice.proto.peer.KeyspaceState;
+import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.keyspace.Keyspace;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Changes and erases tenants. The document is deleted last, so an interrupted erasure leaves one, and the
+/// same call completes it.
+///
+/// The methods block, and throw [StatusRuntimeException]. Thread-safe.
+public final class TenantLifecycle {
+    /// How long one call works on an erasure.
+    private static final Duration ERASE_TIME = Duration.ofSeconds(3);
+
+    private final ClusterCatalog catalog;
+    private final GroupClient groups;
+    private final TenantListing listing;
+    private final ErasureRecorder erasures;
+    private final String defaultTenant;
+
+    public TenantLifecycle(
+            ClusterCatalog catalog,
+            GroupClient groups,
+            ErasureRecorder erasures,
+            String defaultTenant) {
+        this.catalog = catalog;
+        this.groups = groups;
+        this.listing = new TenantListing(catalog);
+        this.erasures = erasures;
+        this.defaultTenant = defaultTenant;
+    }
+
+    /// Changes a tenant's settings.
+    ///
+    /// @param caller the tenant whose client makes the call
+    public TenantStatus update(UpdateTenantRequest request, String caller)
+            throws InterruptedException {
+        String name = request.getName();
+        ManifestDocuments changed =
+                catalog.change((draft, _) -> {
+                    TenantDocument before = ClusterCatalog.tenant(draft, name);
+                    requireNotErasing(name, before);
+                    TenantDocument after =
+                            TenantSettings.apply(
+                                    before, request.getSettings(), request.getResetList());
+                    if (!TenantSettings.isActive(after)) {
+                        requireDispensable(name, caller);
+                    }
+                    draft.tenants().put(name, after);
+                });
+        return listing.show(name, Objects.requireNonNull(changed.tenants().get(name)));
+    }
+
+    static void requireNotErasing(String name, TenantDocument document) {
+        if (document.getErasing()) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s, which is being erased; allowed only `lattice tenant erase`"
+                            .formatted(name));
+        }
+    }
+
+    /// Administrators are clients of a tenant too, so they could not take such a change back.
+    private void requireDispensable(String name, String caller) {
+        if (name.equals(defaultTenant) || name.equals(caller)) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s, through which administrators reach the cluster; allowed another tenant"
+                            .formatted(name));
+        }
+    }
+
+    /// Erases a suspended tenant, or the data of a name that has no document. It works on that for a few
+    /// seconds at most. Repeating a finished erasure succeeds.
+    public EraseTenantResponse erase(String name, String caller) throws InterruptedException {
+        requireDispensable(name, caller);
+        CatalogStore.Version read = catalog.read();
+        TenantDocument known = read.draft().tenants().get(name);
+        NameSurvey found =
+                known == null
+                        ? catalog.survey(read, name)
+                        : catalog.survey(read, name, known.getGroup(), ErasureBackup.ALLOWED);
+        if (known == null && found.copies().isEmpty() && found.wasUsed()) {
+            return EraseTenantResponse.newBuilder()
+                    .setDone(true)
+                    .addAllUncheckedGroups(unchecked(read, found))
+                    .build();
+        }
+        TenantDocument document =
+                known == null && !found.copies().isEmpty()
+                        ? claimOwnerless(found)
+                        : beginErasing(ClusterCatalog.tenant(read.draft(), name), found);
+        ErasureBackup backup =
+                new ErasureBackup(catalog, groups, erasures, name, document.getGroup());
+        EraseTenantResponse.Builder response =
+                EraseTenantResponse.newBuilder().setBackupWarning(backup.end());
+        Deadline end = Blocking.deadline(ERASE_TIME);
+        for (Map.Entry<String, KeyspaceState> group : found.groups().entrySet()) {
+            // Other groups may have stale copies, or those of failed moves.
+            boolean holds =
+                    group.getKey().equals(document.getGroup())
+                            || group.getValue().getUsed()
+                            || group.getValue().getResidence().getState()
+                                    == Residence.State.INCOMING;
+            if (holds && !eraseIn(found, group.getKey(), document.getRoutingEpoch(), end)) {
+                return response.build();
+            }
+        }
+        var _ = catalog.change((draft, _) -> draft.tenants().remove(name, document));
+        return response.setDone(true).addAllUncheckedGroups(unchecked(read, found)).build();
+    }
+
+    private static List<String> unchecked(CatalogStore.Version read, NameSurvey found) {
+        return read.draft().groupNames().stream()
+                .filter(group -> !found.groups().containsKey(group))
+                .toList();
+    }
+
+    /// Erases a keyspace, and returns whether that was finished in time. The group's leader erases the rest.
+    private boolean eraseIn(NameSurvey found, String group, long epoch, Deadline end)
+            throws InterruptedException {
+        catalog.endMove(found, group);
+        ResidenceStep.Builder erase = ResidenceStep.newBuilder().setEpoch(epoch);
+        erase.getEraseBuilder().setServed(true);
+        while (catalog.step(found.name(), group, erase.build()).getLeftovers()) {
+            if (end.isExpired()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Marks the document, so that nobody resumes or moves a tenant that is partly erased.
+    private TenantDocument beginErasing(TenantDocument seen, NameSurvey found)
+            throws InterruptedException {
+        String name = found.name();
+        requireUnused(name, seen);
+        Whereabouts where = catalog.locate(seen, found);
+        if (!where.foreign().isEmpty()) {
+            throw where.refusal();
+        }
+        // The group with the newest copy knows the timeline that the backup has to end.
+        TenantCopy newest = where.newest();
+        long epoch = nextEpoch(seen, found.highestEpoch());
+        TenantDocument marked =
+                seen.getErasing() && seen.getRoutingEpoch() >= found.highestEpoch()
+                        ? seen
+                        : (newest == null || newest.getGroup().equals(seen.getGroup())
+                                        ? seen.toBuilder().setRoutingEpoch(epoch)
+                                        : TenantCreation.placed(seen, newest.getGroup(), epoch))
+                                .setErasing(true)
+                                .build();
+        return mark(name, seen, marked);
+    }
+
+    /// Gives data without a document one that is being erased.
+    private TenantDocument claimOwnerless(NameSurvey found) throws InterruptedException {
+        List<TenantCopy> copies = found.copies();
+        TenantCopy newest = Collections.max(copies, Comparator.comparingLong(TenantCopy::getSince));
+        if (copies.stream().anyMatch(copy -> !copy.getTenantId().equals(newest.getTenantId()))) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found data of different owners %s; allowed --data-in with one of these groups"
+                            .formatted(NameSurvey.describe(copies)));
+        }
+        return mark(
+                found.name(),
+                null,
+                TenantDocument.newBuilder()
+                        .setId(newest.getTenantId())
+                        .setGroup(newest.getGroup())
+                        .setSince(newest.getSince())
+                        .setRoutingEpoch(found.highestEpoch() + 1)
+                        .setActive(false)
+                        .setErasing(true)
+                        .build());
+    }
+
+    /// Replaces a document, unless it has changed since the groups were asked.
+    private TenantDocument mark(String name, @Nullable TenantDocument seen, TenantDocument marked)
+            throws InterruptedException {
+        var _ =
+                catalog.change((draft, _) -> {
+                    TenantDocument latest = draft.tenants().put(name, marked);
+                    if (!Objects.equals(latest, seen) && !marked.equals(latest)) {
+                        throw ClusterCatalog.changedMeanwhile(name);
+                    }
+                });
+        return marked;
+    }
+
+    /// Erases the data that one group holds under a name, and leaves the document alone. A tenant has to
+    /// be suspended before it loses the copy that it may be served from.
+    public EraseTenantResponse eraseCopy(EraseCopyRequest request) throws InterruptedException {
+        String name = request.getName();
+        String group = request.getCopy().getGroup();
+        CatalogStore.Version read = catalog.read();
+        ClusterCatalog.requireGroup(read.draft(), group);
+        ClusterCatalog.requireUsableName(read, name);
+        TenantDocument known = read.draft().tenants().get(name);
+        NameSurvey found = catalog.survey(read, name, group, ErasureBackup.ALLOWED);
+        Residence residence = found.residence(group);
+        EraseTenantResponse.Builder response = EraseTenantResponse.newBuilder();
+        if (residence.getState() == Residence.State.GONE) {
+            return response.setDone(true).build();
+        }
+        if (residence.getSince() != request.getCopy().getSince()
+                || !residence.getTenantId().equals(request.getCopy().getTenantId())) {
+            throw ClusterCatalog.changedMeanwhile(name);
+        }
+        if (known != null && catalog.locate(known, found).owns(request.getCopy())) {
+            requireNotMoving(name, known);
+            if (group.equals(known.getGroup()) || !catalog.locate(known, found).isInPlace()) {
+                requireDispensable(name, defaultTenant);
+                requireUnused(name, known);
+                response.setBackupWarning(
+                        new ErasureBackup(catalog, groups, erasures, name, group).saveLast());
+            }
+        }
+        if (!Objects.equals(known, catalog.read().draft().tenants().get(name))) {
+            throw ClusterCatalog.changedMeanwhile(name);
+        }
+        var _ =
+                eraseIn(
+                        found,
+                        group,
+                        Keyspace.highestEpoch(residence) + 1,
+                        Blocking.deadline(ERASE_TIME));
+        return response.setDone(true).build();
+    }
+
+    /// Returns an epoch above those of a document and above another one.
+    static long nextEpoch(TenantDocument document, long other) {
+        return Math.max(Math.max(document.getRoutingEpoch(), document.getMoveEpoch()), other) + 1;
+    }
+
+    private static void requireUnused(String name, TenantDocument document) {
+        if (TenantSettings.isActive(document)) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s in use; allowed a tenant that `lattice tenant suspend` has suspended"
+                            .formatted(name));
+        }
+        requireNotMoving(name, document);
+    }
+
+    private static void requireNotMoving(String name, TenantDocument document) {
+        if (!document.getMoveTo().isEmpty()) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s moving to %s; allowed a tenant whose move has ended or was cancelled"
+                            .formatted(name, document.getMoveTo()));
+        }
+    }
+}
