@@ -47,7 +47,7 @@ lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, Biome, the l
 	@echo "==> checking the Python files"
 	@scripts/lint-python
 	@echo "==> checking the console's page"
-	@.tools/biome/bin/biome ci --error-on-warnings lattice-server/src/main/resources
+	@.tools/biome/bin/biome ci --error-on-warnings lattice-cli/src/main/resources
 	@echo "==> checking the systemd unit and the Dockerfile"
 	@scripts/lint-packaging
 	@echo "==> checking the Helm chart"

@@ -25,6 +25,7 @@
     <module>lattice-raft</module>
     <module>lattice-gateway</module>
     <module>lattice-server</module>
+    <module>lattice-cli</module>
     <module>lattice-it</module>
   </modules>
 
@@ -153,6 +154,11 @@
       <dependency>
         <groupId>io.lattice</groupId>
         <artifactId>lattice-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lattice</groupId>
+        <artifactId>lattice-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -378,7 +384,7 @@
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
           <executions>
-            <!-- The server's tests use the test classes of the modules below it. -->
+            <!-- A module's tests use the test classes of the modules below it. -->
             <execution>
               <id>tests</id>
               <goals>
@@ -459,7 +465,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- Tests that compute run beside those that wait: those of all lower modules run in the server's processes. -->
+      <!-- Tests that compute run beside those that wait: those of all lower modules run in those of lattice-cli. -->
       <id>joined</id>
       <activation>
         <property>

@@ -16,7 +16,7 @@
   <dependencies>
     <dependency>
       <groupId>io.lattice</groupId>
-      <artifactId>lattice-server</artifactId>
+      <artifactId>lattice-cli</artifactId>
     </dependency>
   </dependencies>
 

@@ -17,7 +17,7 @@
     </dependency>
     <dependency>
       <groupId>io.lattice</groupId>
-      <artifactId>lattice-server</artifactId>
+      <artifactId>lattice-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>io.etcd</groupId>

@@ -13,6 +13,7 @@
   <properties>
     <!-- The release build passes the git commit. -->
     <lattice.commit>unknown</lattice.commit>
+    <lattice.tests.joined>true</lattice.tests.joined>
   </properties>
 
   <dependencies>
@@ -77,16 +78,8 @@
       <artifactId>snakeyaml</artifactId>
     </dependency>
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>jul-to-slf4j</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -109,22 +102,6 @@
       <artifactId>tink</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.github.java-diff-utils</groupId>
-      <artifactId>java-diff-utils</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jline</groupId>
-      <artifactId>jline-terminal-ffm</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.mvnpm</groupId>
-      <artifactId>htm</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.webjars.npm</groupId>
-      <artifactId>uplot</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
@@ -144,19 +121,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer-junit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- For scripts/fuzz. -->
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -220,78 +186,22 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- The modules above use this module's test fixtures. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>tests</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>joined</id>
-      <activation>
-        <property>
-          <name>joined</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <groupId>io.lattice</groupId>
-          <artifactId>lattice-cp</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <!-- scripts/fuzz starts Jazzer with this class path. -->
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>fuzz-class-path</id>
-                <phase>process-test-classes</phase>
-                <goals>
-                  <goal>build-classpath</goal>
-                </goals>
-                <configuration>
-                  <includeScope>test</includeScope>
-                  <outputFile>${project.build.directory}/test.classpath</outputFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-test</id>
-                <configuration>
-                  <dependenciesToScan>
-                    <dependency>io.lattice:lattice-statemachine:test-jar</dependency>
-                    <dependency>io.lattice:lattice-cp:test-jar</dependency>
-                    <dependency>io.lattice:lattice-raft:test-jar</dependency>
-                    <dependency>io.lattice:lattice-gateway:test-jar</dependency>
-                  </dependenciesToScan>
-                  <!-- Tests that wait leave the processors to others. -->
-                  <forkCount>6</forkCount>
-                  <!-- Mixed, and the same each time. -->
-                  <runOrder>random</runOrder>
-                  <runOrderRandomSeed>1</runOrderRandomSeed>
-                  <properties>
-                    <configurationParameters>
-                      junit.jupiter.tempdir.factory.default = io.lattice.statemachine.MemoryFolders
-                    </configurationParameters>
-                  </properties>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.ByteString;
+import io.lattice.cli.backup.restore.Archive;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Await;
@@ -26,7 +27,6 @@ import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.S3Options;
-import io.lattice.server.backup.restore.Archive;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import java.util.Properties;
 
 /// Reads versions from the properties file that the build generates.
 public final class BuildVersion {
-    private static final String RESOURCE = "/io/lattice/server/cli/build.properties";
+    private static final String RESOURCE = "build.properties";
 
     private BuildVersion() {}
 

@@ -1,0 +1,118 @@
+package io.lattice.cli.backup.commands;
+
+import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.backup.restore.TenantArchive;
+import io.lattice.cli.terminal.Table;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Owners;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.Task;
+import io.lattice.server.time.Moments;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice backup list`.
+@Command(
+        name = "list",
+        sortOptions = false,
+        description = {
+            "List the tenants and timelines of a backup, and the spans that can be restored.",
+            "It reads only the names of the objects. The timeline that began last comes last."
+        })
+final class BackupListCommand implements Callable<Integer> {
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            description = "Only this tenant (default: all).")
+    private @Nullable String tenant;
+
+    @Mixin private BackupSource source = new BackupSource();
+
+    BackupListCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Table table =
+                new Table(
+                        "TENANT",
+                        "TIMELINE",
+                        "REVISIONS",
+                        "FROM",
+                        "TO",
+                        "BASES",
+                        "SEGMENTS",
+                        "SIZE",
+                        "LIFE");
+        List<String> notes = new ArrayList<>();
+        try (Archive archive = source.open(environment)) {
+            for (TenantArchive saved : Task.map(archive.tenants(tenant), archive::tenant)) {
+                saved.all()
+                        .forEach(timeline ->
+                                add(table, timeline, String.join(",", saved.lives(timeline))));
+                saved.folder().erasures().forEach(erasure -> notes.add(erasure.describe()));
+            }
+            Owners owners = archive.owners();
+            if (!owners.owner().isEmpty()) {
+                notes.add("life " + owners.owner() + " owns the location");
+            }
+            owners.contenders()
+                    .forEach(life ->
+                            notes.add(
+                                    "life "
+                                            + life
+                                            + " has come back since it was succeeded, so a restore needs --life"));
+        }
+        table.print(spec.commandLine().getOut());
+        notes.forEach(spec.commandLine().getOut()::println);
+        return ExitCode.OK;
+    }
+
+    private static void add(Table table, Timeline timeline, String lives) {
+        TimelineId id = timeline.id();
+        if (timeline.spans().isEmpty()) {
+            table.add(
+                    id.tenant(),
+                    id.id(),
+                    "none",
+                    "-",
+                    "-",
+                    0,
+                    timeline.segments().size(),
+                    Table.bytes(timeline.bytes(timeline.objects())),
+                    lives);
+        }
+        for (Timeline.Span span : timeline.spans()) {
+            Set<ObjectName> objects =
+                    timeline.objects().subSet(span.first(), true, span.last(), true);
+            table.add(
+                    id.tenant(),
+                    id.id(),
+                    span.first().revision() + "-" + span.last().revision(),
+                    Moments.format(span.first().second()),
+                    Moments.format(span.last().second()),
+                    Timeline.only(ObjectName.Base.class, objects).size(),
+                    Timeline.only(ObjectName.Segment.class, objects).size(),
+                    Table.bytes(timeline.bytes(objects)),
+                    lives);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.lattice.cli.backup.commands;
+
+import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.backup.restore.Selection;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice backup manifest`.
+@Command(
+        name = "manifest",
+        sortOptions = false,
+        description =
+                "Print the newest manifest that a cluster with a control plane has saved, as a file for cp apply.")
+final class BackupManifestCommand implements Callable<Integer> {
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--life",
+            paramLabel = "ID",
+            description = "The life of the cluster (default: the location's owner).")
+    private @Nullable String life;
+
+    @Mixin private BackupSource source = new BackupSource();
+
+    BackupManifestCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        try (Archive archive =
+                source.open(environment).with(new Selection(life, Set.of(), false))) {
+            spec.commandLine().getOut().println(archive.manifest());
+        }
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,277 @@
+package io.lattice.cli.backup.commands;
+
+import com.google.common.collect.Lists;
+import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.backup.restore.TenantArchive;
+import io.lattice.cli.terminal.Confirmation;
+import io.lattice.cli.terminal.ProgressBar;
+import io.lattice.cli.terminal.Table;
+import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Owners;
+import io.lattice.server.backup.format.TenantFolder;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.Task;
+import io.lattice.server.config.BackupConfig;
+import io.lattice.server.time.Durations;
+import io.lattice.server.time.Moments;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice backup prune`.
+@Command(
+        name = "prune",
+        sortOptions = false,
+        description = {
+            "Delete what a retention no longer needs, including timelines that ended and tenants that were erased before it.",
+            "A cluster prunes its current timelines by itself."
+        })
+final class BackupPruneCommand implements Callable<Integer> {
+
+    private static final int BATCH_OBJECTS = 1_000;
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            description = "Only this tenant (default: all).")
+    private @Nullable String tenant;
+
+    @Option(
+            names = "--retention",
+            paramLabel = "TIME",
+            description =
+                    "How far back everything stays restorable (default: what the cluster has recorded in the backup, or that of --config if it is longer).")
+    private @Nullable String retention;
+
+    @Option(
+            names = "--timeline",
+            paramLabel = "ID",
+            description =
+                    "Delete this whole timeline of --tenant instead, whatever its age. The owner's current one is refused.")
+    private @Nullable String timelineId;
+
+    @Option(names = "--dry-run", description = "Only show what would be deleted.")
+    private boolean dryRun;
+
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    @Mixin private BackupSource source = new BackupSource();
+
+    BackupPruneCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (timelineId != null && tenant == null) {
+            throw new ParameterException(spec.commandLine(), "--timeline needs --tenant");
+        }
+        try (Archive archive = source.open(environment)) {
+            List<TenantArchive> tenants = Task.map(archive.tenants(tenant), archive::tenant);
+            long oldestSecond = timelineId == null ? oldestSecond(archive) : Long.MIN_VALUE;
+            List<Cut> cuts = new ArrayList<>();
+            for (TenantArchive saved : tenants) {
+                cuts.addAll(
+                        timelineId == null
+                                ? expired(saved, oldestSecond)
+                                : List.of(whole(saved, timelineId)));
+            }
+            cuts.forEach(this::print);
+            if (!dryRun) {
+                delete(archive.store(), cuts);
+                for (TenantArchive saved : tenants) {
+                    forgetErasures(archive.store(), saved, oldestSecond);
+                }
+            }
+        }
+        return ExitCode.OK;
+    }
+
+    /// The objects to delete from a timeline, oldest first.
+    private record Cut(TenantArchive saved, Timeline timeline, List<ObjectName> objects) {
+        boolean isWhole() {
+            return objects.size() == timeline.objects().size();
+        }
+    }
+
+    private static List<Cut> expired(TenantArchive saved, long oldestSecond) {
+        return saved.all().stream()
+                .map(timeline ->
+                        new Cut(
+                                saved,
+                                timeline,
+                                saved.hasExpired(timeline, oldestSecond)
+                                        ? List.copyOf(timeline.objects())
+                                        : timeline.expired(oldestSecond)))
+                .toList();
+    }
+
+    private static Cut whole(TenantArchive saved, String id) throws IOException {
+        Timeline timeline = saved.named(id);
+        if (saved.isLiving(timeline)) {
+            throw new IOException(
+                    "--timeline: found %s, the current timeline of life %s; allowed one that is erased or replaced. If another cluster is the one to keep, run `lattice backup now --take-over` there first"
+                            .formatted(id, String.join(", ", saved.lives(timeline))));
+        }
+        return new Cut(saved, timeline, List.copyOf(timeline.objects()));
+    }
+
+    private void print(Cut cut) {
+        PrintWriter out = spec.commandLine().getOut();
+        Timeline timeline = cut.timeline;
+        out.printf(
+                "%s: %d of %d objects to delete, %s%n",
+                timeline.id(),
+                cut.objects.size(),
+                timeline.objects().size(),
+                Table.bytes(timeline.bytes(cut.objects)));
+        List<Timeline.Span> kept = timeline.without(cut.objects).spans();
+        for (Timeline.Span span : timeline.spans()) {
+            if (kept.isEmpty()
+                    || ObjectName.ORDER.compare(span.last(), kept.getFirst().first()) < 0) {
+                out.println("  can no longer be restored: " + span);
+            } else if (ObjectName.ORDER.compare(span.first(), kept.getFirst().first()) < 0) {
+                ObjectName end = kept.getFirst().first();
+                out.printf(
+                        "  can no longer be restored: from revision %d (%s) until before revision %d (%s)%n",
+                        span.first().revision(),
+                        Moments.format(span.first().second()),
+                        end.revision(),
+                        Moments.format(end.second()));
+            }
+        }
+        if (!cut.isWhole()
+                && cut.saved.folder().lives(timeline.id()).isEmpty()
+                && !timeline.id().equals(cut.saved.all().getLast().id())) {
+            out.printf(
+                    "  names no life, so its cluster may still be running. If it is not, delete it with --tenant %s --timeline %s%n",
+                    timeline.id().tenant(), timeline.id().id());
+        }
+    }
+
+    /// Removes what is left of erased tenants once their objects are deleted. A mark goes last, so that an
+    /// interrupted prune can be run again.
+    private static void forgetErasures(ObjectStore store, TenantArchive saved, long oldestSecond)
+            throws IOException {
+        TenantFolder folder = saved.folder();
+        List<Timeline> kept =
+                saved.all().stream()
+                        .filter(timeline -> !saved.hasExpired(timeline, oldestSecond))
+                        .toList();
+        for (ErasureMark erasure : folder.erasures()) {
+            if (erasure.second() >= oldestSecond
+                    || kept.stream().anyMatch(timeline -> folder.ends(erasure, timeline))) {
+                continue;
+            }
+            for (TimelineId id : folder.timelines()) {
+                if (id.ordinal() <= erasure.timeline().ordinal()) {
+                    store.discardUploads(id.toString(), Instant.ofEpochSecond(oldestSecond));
+                    store.removeEmptyFolder(id.toString());
+                }
+            }
+            store.delete(erasure.path());
+            if (!folder.timelines().contains(erasure.timeline())) {
+                folder.forget(store, erasure.timeline());
+            }
+        }
+    }
+
+    /// Returns the earliest time that stays restorable, and prints it.
+    private long oldestSecond(Archive archive) throws IOException {
+        Duration kept = retention(archive.owners());
+        long oldest = Instant.now().minus(kept).getEpochSecond();
+        spec.commandLine()
+                .getOut()
+                .printf(
+                        "The retention is %s: every point since %s stays restorable.%n",
+                        Durations.format(kept), Moments.format(oldest));
+        return oldest;
+    }
+
+    private Duration retention(Owners owners) throws IOException {
+        if (retention == null) {
+            BackupConfig configured = source.configured(environment);
+            Stream<Duration> recorded =
+                    Stream.concat(Stream.of(owners.owner()), owners.contenders().stream())
+                            .map(owners::settingsOf)
+                            .filter(Objects::nonNull)
+                            .map(Owners.Settings::retention);
+            return Stream.concat(
+                            recorded,
+                            Stream.ofNullable(configured)
+                                    .filter(config -> config.to() != null)
+                                    .map(BackupConfig::retention))
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow(() ->
+                            new IOException(
+                                    "--retention: found nothing, and the backup records none; allowed the cluster's backup.retention, or its file as --config"));
+        }
+        Duration given = Durations.parse(retention);
+        if (given == null || given.isZero()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--retention: found \"%s\"; allowed a time such as 12h or 7d"
+                            .formatted(retention));
+        }
+        return given;
+    }
+
+    private void delete(ObjectStore store, List<Cut> cuts) throws IOException {
+        int count = cuts.stream().mapToInt(cut -> cut.objects.size()).sum();
+        if (count == 0) {
+            return;
+        }
+        confirmation.require("Delete " + count + " objects?");
+        try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
+            progress.begin("deleting", count);
+            for (Cut cut : cuts) {
+                TimelineId id = cut.timeline.id();
+                // The bases go first, so that an interruption leaves no chain with holes.
+                for (ObjectName base : Timeline.only(ObjectName.Base.class, cut.objects)) {
+                    store.delete(id.path(base));
+                    progress.advance(1);
+                }
+                for (List<ObjectName.Segment> batch :
+                        Lists.partition(
+                                Timeline.only(ObjectName.Segment.class, cut.objects),
+                                BATCH_OBJECTS)) {
+                    var _ =
+                            Task.map(
+                                    batch,
+                                    segment -> {
+                                        store.delete(id.path(segment));
+                                        return segment;
+                                    });
+                    progress.advance(batch.size());
+                }
+                if (cut.isWhole()) {
+                    cut.saved.folder().forget(store, id);
+                }
+            }
+        }
+        spec.commandLine().getOut().println("lattice: deleted " + count + " objects");
+    }
+}

@@ -1,0 +1,206 @@
+package io.lattice.cli.backup.commands;
+
+import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.backup.undo.Undo;
+import io.lattice.server.backup.keyring.EncryptedStore;
+import io.lattice.server.backup.keyring.KeyringSource;
+import io.lattice.server.backup.objects.Location;
+import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.backup.objects.S3Options;
+import io.lattice.server.config.BackupConfig;
+import io.lattice.server.config.ConfigException;
+import io.lattice.server.config.ConfigLoader;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/// The options that say where a backup is and how to read it. They default to a node's
+/// configuration file, if one is named.
+final class BackupSource {
+
+    private volatile Duration retryTime = Duration.ofMinutes(5);
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--from",
+            paramLabel = "URL",
+            description = "The backup: s3://bucket/prefix or a folder, as in backup.to.")
+    private @Nullable String from;
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description =
+                    "A node's configuration, whose sections backup and encryption are the defaults of these options.")
+    private @Nullable Path config;
+
+    @Option(names = "--s3-endpoint", paramLabel = "URL", description = "As backup.s3_endpoint.")
+    private @Nullable String s3Endpoint;
+
+    @Option(names = "--s3-region", paramLabel = "REGION", description = "As backup.s3_region.")
+    private @Nullable String s3Region;
+
+    @Option(
+            names = "--s3-path-style",
+            arity = "0..1",
+            paramLabel = "true|false",
+            description = "As backup.s3_path_style.")
+    private @Nullable Boolean s3PathStyle;
+
+    @Option(names = "--s3-ca", paramLabel = "FILE", description = "As backup.s3_ca_path.")
+    private @Nullable Path s3Ca;
+
+    @Option(
+            names = "--s3-credentials",
+            paramLabel = "FILE",
+            description = "As backup.s3_credentials_path.")
+    private @Nullable Path s3Credentials;
+
+    @Option(names = "--s3-instance-credentials", description = "As backup.s3_instance_credentials.")
+    private boolean s3InstanceCredentials;
+
+    @Option(
+            names = "--keyring",
+            paramLabel = "FILE",
+            description = "The keyring of an encrypted backup.")
+    private @Nullable Path keyringFile;
+
+    @Option(
+            names = "--keyring-command",
+            paramLabel = "COMMAND",
+            description = "A shell command that prints the keyring.")
+    private @Nullable String keyringCommand;
+
+    @Option(
+            names = "--allow-plain",
+            description =
+                    "Read unencrypted objects although there is a keyring. Anybody who can write to the location can forge those.")
+    private boolean allowsPlain;
+
+    @Option(
+            names = "--work-dir",
+            paramLabel = "DIR",
+            description =
+                    "Where temporary copies of the data go (default: TMPDIR, or "
+                            + Undo.WORK_DIRECTORY
+                            + ").")
+    private @Nullable Path workDirectory;
+
+    /// Returns whether the options name a backup.
+    boolean isGiven() {
+        return from != null || config != null;
+    }
+
+    /// Returns the file that `--from` names, or null if it names something else.
+    @Nullable Path file() {
+        return from != null
+                        && Location.parse(from) instanceof Location.Folder(var path)
+                        && Files.isRegularFile(path)
+                ? path
+                : null;
+    }
+
+    Path workDirectory(Map<String, String> environment) {
+        return workDirectory != null ? workDirectory : Undo.workDirectory(environment);
+    }
+
+    /// Returns the settings of the configuration file, or null if none is named.
+    @Nullable BackupConfig configured(Map<String, String> environment) throws IOException {
+        try {
+            return config == null
+                    ? null
+                    : ConfigLoader.load(config, environment, Map.of()).backup();
+        } catch (ConfigException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /// Returns where the keyring comes from, or null if there is none.
+    @Nullable KeyringSource keyring(Map<String, String> environment) throws IOException {
+        if (keyringFile != null && keyringCommand != null) {
+            throw misused("--keyring and --keyring-command: found both; allowed one of them");
+        }
+        if (keyringFile != null) {
+            return new KeyringSource.File(keyringFile);
+        }
+        if (keyringCommand != null) {
+            return new KeyringSource.Program(List.of("/bin/sh", "-c", keyringCommand));
+        }
+        BackupConfig defaults = configured(environment);
+        return defaults == null ? null : defaults.keyring();
+    }
+
+    /// Opens the backup. Its requests outlast an outage of five minutes.
+    Archive open(Map<String, String> environment) throws IOException {
+        KeyringSource keyring = keyring(environment);
+        Archive stored = openStored(environment);
+        return new Archive(
+                stored.location(),
+                EncryptedStore.over(stored.store(), keyring, allowsPlain),
+                stored.workDirectory());
+    }
+
+    /// Opens the backup so that its objects are read as they are stored, without decryption.
+    Archive openStored(Map<String, String> environment) throws IOException {
+        BackupConfig defaults = configured(environment);
+        Location location = location(defaults);
+        ObjectStore plain =
+                location.open(
+                        s3(defaults == null ? S3Options.NONE : defaults.s3()),
+                        environment,
+                        () -> retryTime,
+                        text -> spec.commandLine().getErr().println("lattice: warning: " + text));
+        return new Archive(location, plain, workDirectory(environment));
+    }
+
+    /// Makes further requests fail without waiting for the end of an outage.
+    void stopRetrying() {
+        retryTime = Duration.ZERO;
+    }
+
+    private Location location(@Nullable BackupConfig defaults) {
+        Location location =
+                from != null ? Location.parse(from) : defaults == null ? null : defaults.to();
+        if (location == null) {
+            throw misused(
+                    "--from: found %s; allowed %s, or --config with backup.to"
+                            .formatted(
+                                    from == null ? "nothing" : '"' + from + '"', Location.ALLOWED));
+        }
+        return location;
+    }
+
+    private S3Options s3(S3Options defaults) {
+        URI endpoint =
+                s3Endpoint == null ? defaults.endpoint() : S3Options.parseEndpoint(s3Endpoint);
+        if (s3Endpoint != null && endpoint == null) {
+            throw misused(
+                    "--s3-endpoint: found \"%s\"; allowed %s"
+                            .formatted(s3Endpoint, S3Options.ENDPOINT_ALLOWED));
+        }
+        return new S3Options(
+                endpoint,
+                s3Region != null ? s3Region : defaults.region(),
+                s3PathStyle != null ? s3PathStyle : defaults.pathStyle(),
+                s3Ca != null ? s3Ca : defaults.ca(),
+                s3Credentials != null ? s3Credentials : defaults.credentials(),
+                s3InstanceCredentials || defaults.instanceCredentials(),
+                defaults.sse(),
+                defaults.sseKmsKeyId());
+    }
+
+    private ParameterException misused(String text) {
+        return new ParameterException(spec.commandLine(), text);
+    }
+}

@@ -1,0 +1,144 @@
+package io.lattice.cli.backup.commands;
+
+import com.google.protobuf.util.JsonFormat;
+import io.lattice.cli.terminal.ClusterConnection;
+import io.lattice.cli.terminal.Table;
+import io.lattice.proto.admin.BackupStatusResponse;
+import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.store.BackupMark;
+import io.lattice.server.admin.HostedTenant;
+import io.lattice.server.time.Durations;
+import io.lattice.server.time.Moments;
+import io.lattice.statemachine.mvcc.TimeMarks;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice backup status`.
+@Command(
+        name = "status",
+        sortOptions = false,
+        description = {
+            "Show how far the backup of each tenant has come.",
+            "The exit status is 1 if the backup is off, or if a tenant's data is not being backed up."
+        })
+final class BackupStatusCommand implements Callable<Integer> {
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--json", description = "Print all details as JSON.")
+    private boolean json;
+
+    @Mixin private ClusterConnection connection = new ClusterConnection();
+
+    BackupStatusCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        BackupStatusResponse status;
+        try (ClusterBackups cluster = new ClusterBackups(connection.address(environment, null))) {
+            status = cluster.status();
+        }
+        List<String> problems = problems(status);
+        PrintWriter out = spec.commandLine().getOut();
+        if (json) {
+            out.println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
+        } else {
+            print(status, out);
+        }
+        for (TenantBackup tenant : status.getTenantsList()) {
+            if (TimeMarks.isFuture(tenant.getChangedSecond(), status.getSecond())) {
+                spec.commandLine()
+                        .getErr()
+                        .printf(
+                                "lattice: warning: tenant %s: a leader's clock said %s. Until then, newer points can be restored only by revision%n",
+                                tenant.getTenant(), Moments.format(tenant.getChangedSecond()));
+            }
+        }
+        problems.forEach(problem -> spec.commandLine().getErr().println("lattice: " + problem));
+        return problems.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    private static void print(BackupStatusResponse status, PrintWriter out) {
+        out.println(
+                "Backup to: " + (status.getTarget().isEmpty() ? "nowhere" : status.getTarget()));
+        if (!status.getClusterLife().isEmpty()) {
+            out.println("Life of this cluster: " + status.getClusterLife());
+        }
+        Table table =
+                new Table(
+                        "TENANT",
+                        "STATE",
+                        "REVISION",
+                        "SAVED",
+                        "LAG",
+                        "LAST BASE",
+                        "GAPS",
+                        "TIMELINE");
+        for (TenantBackup tenant : status.getTenantsList()) {
+            BackupMark mark = tenant.getMark();
+            table.add(
+                    tenant.getTenant(),
+                    tenant.getState().name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                    tenant.getRevision(),
+                    tenant.getRestorable() ? Long.toString(mark.getRevision()) : "-",
+                    tenant.getUnsavedSecond() == 0
+                            ? "-"
+                            : Durations.format(
+                                    Duration.ofSeconds(
+                                            status.getSecond() - tenant.getUnsavedSecond())),
+                    mark.hasBase() ? Moments.format(mark.getBase().getSecond()) : "-",
+                    mark.getGaps(),
+                    mark.getTimeline().isEmpty() ? "-" : mark.getTimeline());
+        }
+        table.print(out);
+    }
+
+    private static List<String> problems(BackupStatusResponse status) {
+        List<String> problems = new ArrayList<>();
+        for (TenantBackup tenant : status.getTenantsList()) {
+            String problem =
+                    switch (tenant.getState()) {
+                        case OK, EMPTY, ARRIVING -> "";
+                        case FAILING -> HostedTenant.problem(tenant.getMark());
+                        case NO_BASE ->
+                                "its newest revisions cannot be restored until a base is written";
+                        case WAITING_FOR_UPGRADE ->
+                                "not every member runs a version with backups yet";
+                        case UNRECOGNIZED -> "this command is too old for the cluster";
+                    };
+            if (!problem.isEmpty() && !status.getTarget().isEmpty()) {
+                problems.add("tenant " + tenant.getTenant() + ": " + problem);
+            }
+        }
+        if (status.getTarget().isEmpty()) {
+            problems.add("continuous backup is off: the node has no backup.to");
+        }
+        status.getElsewhereList()
+                .forEach(name ->
+                        problems.add("tenant " + name + ": none of the endpoints hosts it"));
+        return problems;
+    }
+
+    /// Returns why a backup fails, or an empty string.
+    static String failure(BackupMark mark) {
+        return mark.getSegmentFailure().isEmpty()
+                ? mark.getBaseFailure()
+                : mark.getSegmentFailure();
+    }
+}

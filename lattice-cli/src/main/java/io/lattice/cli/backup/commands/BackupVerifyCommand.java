@@ -1,0 +1,123 @@
+package io.lattice.cli.backup.commands;
+
+import com.google.common.collect.Lists;
+import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.backup.restore.Prefetch;
+import io.lattice.cli.backup.restore.TenantArchive;
+import io.lattice.cli.backup.restore.Verification;
+import io.lattice.cli.terminal.ProgressBar;
+import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineRoster;
+import io.lattice.server.backup.objects.Task;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice backup verify`.
+@Command(
+        name = "verify",
+        sortOptions = false,
+        description = {
+            "Read every object of a backup, and check its hash and its link to the one before.",
+            "The exit status is 1 if an object is damaged or missing, or if the timelines of two clusters compete."
+        })
+final class BackupVerifyCommand implements Callable<Integer> {
+
+    /// How many tenants' listings are in memory together.
+    private static final int LISTED_TENANTS_MAX = 16;
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            description = "Only this tenant (default: all).")
+    private @Nullable String tenant;
+
+    @Mixin private BackupSource source = new BackupSource();
+
+    BackupVerifyCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        int problems = 0;
+        try (Archive archive = source.open(environment)) {
+            List<String> present = archive.tenants(tenant);
+            List<String> lost =
+                    tenant == null
+                            ? TimelineRoster.lostTenants(archive.store(), present)
+                            : List.of();
+            if (!lost.isEmpty()) {
+                problems++;
+                spec.commandLine()
+                        .getErr()
+                        .printf(
+                                "lattice: %s. If a folder was deleted on purpose, delete its notes there too%n",
+                                TimelineRoster.describe(lost));
+            }
+            for (List<String> names : Lists.partition(present, LISTED_TENANTS_MAX)) {
+                List<Timeline> timelines = new ArrayList<>();
+                for (TenantArchive saved : Task.map(names, archive::tenant)) {
+                    timelines.addAll(saved.all());
+                    try {
+                        saved.requireOneHistory();
+                    } catch (IOException e) {
+                        problems++;
+                        spec.commandLine().getErr().println("lattice: " + e.getMessage());
+                    }
+                }
+                try (Prefetch objects = Verification.prefetch(archive.store(), timelines)) {
+                    for (Timeline timeline : timelines) {
+                        problems += verify(archive, objects, timeline);
+                    }
+                }
+            }
+        }
+        return problems == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    private int verify(Archive archive, Prefetch objects, Timeline timeline) throws IOException {
+        PrintWriter err = spec.commandLine().getErr();
+        Verification found;
+        try (ProgressBar progress = new ProgressBar(err)) {
+            found = Verification.of(archive.store(), objects, timeline, progress);
+        }
+        found.problems().forEach(problem -> err.println("lattice: " + problem));
+        if (!found.locked().isEmpty()) {
+            found.locked().forEach(problem -> err.println("lattice: " + problem));
+            spec.commandLine()
+                    .getOut()
+                    .printf(
+                            "%s: %d objects, not verified, because a key is missing%n",
+                            timeline.id(), timeline.objects().size());
+            return found.problems().size() + found.locked().size();
+        }
+        spec.commandLine()
+                .getOut()
+                .printf(
+                        "%s: %d objects, %s; can restore %s%n",
+                        timeline.id(),
+                        timeline.objects().size(),
+                        found.problems().isEmpty() ? "all intact" : "DAMAGED",
+                        found.spans().isEmpty()
+                                ? "nothing"
+                                : String.join(
+                                        " and ",
+                                        found.spans().stream().map(Object::toString).toList()));
+        return found.problems().size();
+    }
+}

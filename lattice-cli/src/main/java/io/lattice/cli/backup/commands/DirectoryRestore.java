@@ -1,0 +1,389 @@
+package io.lattice.cli.backup.commands;
+
+import com.google.common.collect.Iterables;
+import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.backup.restore.DataDirectory;
+import io.lattice.cli.backup.restore.Restore;
+import io.lattice.cli.backup.restore.RestoreTarget;
+import io.lattice.cli.backup.restore.ScratchCopy;
+import io.lattice.cli.backup.restore.TenantArchive;
+import io.lattice.cli.terminal.Progress;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.proto.manifest.TenantDocument;
+import io.lattice.proto.peer.NameRecord;
+import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.SavedDocument;
+import io.lattice.server.backup.format.TimelineRoster;
+import io.lattice.server.backup.objects.Task;
+import io.lattice.server.catalog.RestoredCatalog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Does the work of `lattice backup restore --data-dir`: it chooses the tenants and their groups, and
+/// adapts the catalog. An instance is used once.
+final class DirectoryRestore {
+    private static final String CATALOG = StandaloneManifest.CATALOG;
+    private static final String FIRST = StandaloneManifest.GROUP;
+    private static final String UNKNOWN_ACCESS =
+            ". The revoked certificates are unknown: start the nodes with admin.identities and tenants.default_tenant_open = false";
+
+    private final Archive archive;
+    private final Choice choice;
+    private final RestoreTarget target;
+    private final Progress progress;
+    private final Map<String, List<Restore>> byGroup = new TreeMap<>();
+    private final List<String> report = new ArrayList<>();
+
+    /// What the options ask for.
+    ///
+    /// @param tenant the only tenant, which is restored even if it was erased; null for all
+    /// @param timelineId the timeline of that tenant, or null for the one that has the target
+    /// @param groups the groups to restore, or none for all
+    record Choice(
+            @Nullable String tenant,
+            @Nullable String timelineId,
+            List<String> skipped,
+            List<String> groups,
+            boolean singleGroup) {}
+
+    DirectoryRestore(Archive archive, Choice choice, RestoreTarget target, Progress progress) {
+        this.archive = archive;
+        this.choice = choice;
+        this.target = target;
+        this.progress = progress;
+    }
+
+    /// Restores into a directory, and returns the lines that say what was done.
+    List<String> into(Path directory, long bump) throws IOException {
+        List<String> saved = archive.tenants(null);
+        List<String> lost = TimelineRoster.lostTenants(archive.store(), saved);
+        requireSkipped(lost);
+        SequencedMap<String, Found> restores = planAll(wanted(saved, lost));
+        if (restores.isEmpty()) {
+            throw new IOException(
+                    "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
+        }
+        Found planned = restores.remove(CATALOG);
+        boolean hasCatalog =
+                planned != null
+                        || lost.contains(CATALOG)
+                        || (saved.contains(CATALOG) && !archive.tenant(CATALOG).isForeign());
+        RestoredCatalog catalog =
+                hasCatalog ? catalog(planned == null ? null : planned.restore) : null;
+        List<NameRecord> formerOwners = formerOwners(restores);
+        for (Found found : restores.values()) {
+            placeWithOwner(found, catalog, planned != null);
+        }
+        if (byGroup.isEmpty()) {
+            throw new IOException("found nothing to restore: " + String.join("; ", report));
+        }
+        if (!choice.groups.isEmpty()) {
+            if (Collections.disjoint(choice.groups, byGroup.keySet())) {
+                throw new IOException(
+                        "--group: found %s; allowed groups that the backup has: %s"
+                                .formatted(choice.groups, byGroup.keySet()));
+            }
+            byGroup.keySet().retainAll(choice.groups);
+        }
+        requireBump(restores.values(), bump);
+        reportAbsent(saved, restores.values(), catalog, hasCatalog);
+        boolean copy =
+                choice.singleGroup
+                        || !choice.skipped.isEmpty()
+                        || (choice.tenant != null && saved.size() > 1);
+        if (copy) {
+            for (Restore restore : Iterables.concat(byGroup.values())) {
+                restore.markAsCopy();
+            }
+        }
+        DataDirectory.restore(directory, byGroup, catalog, formerOwners, bump, progress);
+        byGroup.forEach((group, placed) ->
+                placed.forEach(restore ->
+                        report.add(
+                                "%s to group %s in %s"
+                                        .formatted(
+                                                BackupRestoreCommand.describe(restore, bump),
+                                                group,
+                                                directory))));
+        if (copy) {
+            report.add(
+                    "a cluster with merged groups or only some tenants is a copy, and writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
+        } else if (archive.owners().owner().isEmpty()) {
+            report.add(
+                    "the backup names no owner, so a restored cluster writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
+        }
+        return report;
+    }
+
+    /// Returns the records of the restored tenants that had left the cluster, and whose data no id protects.
+    private List<NameRecord> formerOwners(Map<String, Found> restores) throws IOException {
+        List<NameRecord> owners = new ArrayList<>();
+        if (archive.selection().formerOwner()) {
+            return owners;
+        }
+        try {
+            for (NameRecord gone : archive.names().getNamesList()) {
+                Found found = restores.get(gone.getName());
+                if (found != null && found.restore.tenantId().isEmpty()) {
+                    owners.add(gone);
+                }
+            }
+            return owners;
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage()
+                            + ". Add --former-owner to give each tenant's data to whoever has its name now",
+                    e);
+        }
+    }
+
+    private void requireSkipped(List<String> lost) throws IOException {
+        List<String> needed =
+                lost.stream()
+                        .filter(name -> choice.tenant == null || name.equals(CATALOG))
+                        .filter(name -> !choice.skipped.contains(name))
+                        .toList();
+        if (!needed.isEmpty()) {
+            throw new IOException(
+                    "%s. To restore the rest, add --skip-tenant %s"
+                            .formatted(TimelineRoster.describe(needed), String.join(",", needed)));
+        }
+    }
+
+    /// Reports the folders that may be lost although the roster does not name them, as in an older backup.
+    private void reportAbsent(
+            List<String> saved,
+            Collection<Found> restores,
+            @Nullable RestoredCatalog catalog,
+            boolean hasCatalog)
+            throws IOException {
+        if (catalog != null && choice.tenant == null) {
+            Set<String> absent = new TreeSet<>(catalog.savedTenants().keySet());
+            saved.forEach(absent::remove);
+            choice.skipped.forEach(absent::remove);
+            if (!absent.isEmpty()) {
+                report.add(
+                        "the backup has no data of these tenants of its catalog: "
+                                + String.join(", ", absent));
+            }
+        }
+        if (!hasCatalog
+                && SavedDocument.list(archive.store(), SavedDocument.Kind.MANIFEST).isEmpty()) {
+            for (Found found : restores) {
+                if (!found.restore.tenantId().isEmpty()) {
+                    progress.warn(
+                            "the backup lacks the catalog or manifest that defined tenant "
+                                    + found.restore.timeline().tenant()
+                                    + UNKNOWN_ACCESS);
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Checks the tenant that needs the largest bump.
+    private void requireBump(Collection<Found> restores, long bump) throws IOException {
+        Set<Restore> placed = new HashSet<>();
+        byGroup.values().forEach(placed::addAll);
+        Found furthest =
+                restores.stream()
+                        .filter(found -> placed.contains(found.restore))
+                        .max(
+                                Comparator.comparingLong(found ->
+                                        found.saved.highestRevision() - found.restore.revision()))
+                        .orElse(null);
+        if (furthest != null) {
+            BackupRestoreCommand.requireBump(
+                    bump,
+                    furthest.restore.timeline().tenant(),
+                    furthest.restore.revision(),
+                    furthest.saved.highestRevision(),
+                    ", on every node. If the restored group is running already, start this node with empty directories instead");
+        }
+    }
+
+    private List<String> wanted(List<String> saved, List<String> lost) throws IOException {
+        List<String> wanted =
+                new ArrayList<>(choice.tenant == null ? saved : archive.tenants(choice.tenant));
+        wanted.removeAll(choice.skipped);
+        if (!choice.skipped.stream().allMatch(name -> saved.contains(name) || lost.contains(name))
+                || wanted.isEmpty()) {
+            throw new IOException(
+                    "--skip-tenant: found %s; allowed some of %s, but not all"
+                            .formatted(choice.skipped, saved));
+        }
+        return wanted;
+    }
+
+    /// Plans the tenants that existed at the target. An error names all that lack the point.
+    private SequencedMap<String, Found> planAll(List<String> names) throws IOException {
+        SequencedMap<String, Found> restores = new LinkedHashMap<>();
+        SequencedMap<String, IOException> failures = new LinkedHashMap<>();
+        for (Planned planned : Task.map(names, this::plan)) {
+            switch (planned) {
+                case LeftOut(var reason) -> report.add(reason + ", and is left out");
+                case Found found -> restores.put(found.restore.timeline().tenant(), found);
+                case Failed(var name, var cause) -> failures.put(name, cause);
+            }
+        }
+        if (failures.isEmpty()) {
+            return restores;
+        }
+        IOException first = failures.firstEntry().getValue();
+        throw restores.isEmpty()
+                ? first
+                : new IOException(
+                        "%s. To restore only the other tenants, add --skip-tenant %s"
+                                .formatted(first.getMessage(), String.join(",", failures.keySet())),
+                        first);
+    }
+
+    private sealed interface Planned {}
+
+    private record LeftOut(String reason) implements Planned {}
+
+    private record Found(Restore restore, TenantArchive saved) implements Planned {}
+
+    private record Failed(String tenant, IOException cause) implements Planned {}
+
+    /// Plans one tenant. It runs for many at a time.
+    private Planned plan(String name) throws IOException {
+        TenantArchive saved = archive.tenant(name);
+        if (choice.tenant == null) {
+            if (saved.isForeign()) {
+                return new LeftOut("tenant " + name + " has only timelines of another cluster");
+            }
+            ErasureMark erasure = saved.erasureBefore(target);
+            if (erasure != null) {
+                return new LeftOut(erasure.describe());
+            }
+        }
+        try {
+            Restore restore = saved.plan(choice.timelineId, target, progress);
+            restore.readHeaders();
+            return new Found(restore, saved);
+        } catch (IOException e) {
+            return new Failed(name, e);
+        }
+    }
+
+    /// Adds the catalog to the first group. Without it, the default tenant would admit the clients of
+    /// all other tenants, so even a skipped catalog keeps who may use the cluster.
+    ///
+    /// @param planned the catalog at the target, or null if the options do not ask for it
+    /// @return null if the catalog is skipped and unreadable
+    private @Nullable RestoredCatalog catalog(@Nullable Restore planned) throws IOException {
+        boolean skipped = choice.skipped.contains(CATALOG);
+        boolean earlier =
+                planned != null
+                        && (choice.timelineId != null || !(target instanceof RestoreTarget.Latest));
+        RestoredCatalog catalog;
+        try {
+            Restore restore = planned != null ? planned : newestCatalog();
+            catalog = read(restore);
+            if (earlier) {
+                report.addAll(catalog.keepAccessOf(read(newestCatalog())));
+            }
+            add(FIRST, restore);
+        } catch (IOException e) {
+            if (!skipped) {
+                throw new IOException(
+                        "%s. To restore without the catalog, add --skip-tenant %s"
+                                .formatted(e.getMessage(), CATALOG),
+                        e);
+            }
+            progress.warn(e.getMessage() + UNKNOWN_ACCESS);
+            return null;
+        }
+        if (skipped) {
+            catalog.keepOnlyAccess();
+            report.add("of the catalog, only the administrators and the revocations are kept");
+        } else if (choice.singleGroup) {
+            catalog.mergeGroups();
+        }
+        return catalog;
+    }
+
+    private Restore newestCatalog() throws IOException {
+        return archive.plan(CATALOG, null, new RestoreTarget.Latest());
+    }
+
+    private RestoredCatalog read(Restore restore) throws IOException {
+        try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
+            return new RestoredCatalog(copy.view());
+        }
+    }
+
+    /// Places a tenant, unless its data would go to another owner of its name.
+    ///
+    /// @param sameMoment whether the catalog is restored to the same point as the tenant
+    private void placeWithOwner(Found found, @Nullable RestoredCatalog catalog, boolean sameMoment)
+            throws IOException {
+        Restore restore = found.restore;
+        String name = restore.timeline().tenant();
+        TenantDocument saved = catalog == null ? null : catalog.savedTenants().get(name);
+        TenantDocument document = catalog == null ? null : catalog.tenant(name);
+        boolean fromFiles =
+                choice.skipped.contains(CATALOG) || (catalog == null && choice.singleGroup);
+        String doubt;
+        if (saved != null && !saved.getId().equals(restore.tenantId())) {
+            doubt =
+                    "the catalog has another tenant "
+                            + name
+                            + " than the one that wrote this backup";
+        } else if (saved != null && (sameMoment || !saved.getId().isEmpty())) {
+            doubt = null;
+        } else if (saved == null && catalog != null && !catalog.savedTenants().isEmpty()) {
+            doubt = fromFiles ? "the catalog has no tenant " + name : null;
+            if (!fromFiles) {
+                report.add(
+                        "the catalog has no tenant %1$s, so its data is served only after `lattice tenant create %1$s --keep-data`"
+                                .formatted(name));
+            }
+        } else {
+            // The check reads later timelines, which may be damaged.
+            doubt = archive.selection().formerOwner() ? null : found.saved.formerOwnership(restore);
+        }
+        if (doubt != null && !archive.selection().formerOwner()) {
+            String advice = ". Add --former-owner to give that data to whoever has the name now";
+            if (choice.tenant != null) {
+                throw new IOException(doubt + advice);
+            }
+            report.add(doubt + ", so its data is left out" + advice);
+            return;
+        }
+        if (document != null) {
+            restore.giveTo(document.getId());
+        } else if (fromFiles) {
+            restore.giveTo("");
+        }
+        place(restore, document);
+    }
+
+    /// Adds a tenant to the group that its document names. Its own objects name another group if it
+    /// has moved just before the point.
+    private void place(Restore restore, @Nullable TenantDocument document) throws IOException {
+        if (choice.singleGroup) {
+            add(FIRST, restore);
+        } else {
+            add(document == null ? restore.group() : document.getGroup(), restore);
+        }
+    }
+
+    private void add(String group, Restore restore) {
+        byGroup.computeIfAbsent(group, _ -> new ArrayList<>()).add(restore);
+    }
+}

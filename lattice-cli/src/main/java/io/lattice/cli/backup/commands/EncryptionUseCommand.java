@@ -1,0 +1,41 @@
+package io.lattice.cli.backup.commands;
+
+import io.lattice.server.backup.keyring.Keyring;
+import io.lattice.server.backup.keyring.KeyringFile;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice encryption use`.
+@Command(
+        name = "use",
+        description = {
+            "Make a key of a keyring the one that encrypts new objects.",
+            "All nodes and standbys should have the key already."
+        })
+final class EncryptionUseCommand implements Callable<Integer> {
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(paramLabel = "KEY", description = "The id of the key.")
+    private String key = "";
+
+    @Option(names = "--keyring", paramLabel = "FILE", required = true, description = "The keyring.")
+    private Path file = Path.of("");
+
+    @Override
+    public Integer call() throws IOException {
+        Keyring keyring = KeyringFile.edit(file, old -> old.withActive(key));
+        PrintWriter out = spec.commandLine().getOut();
+        out.printf("lattice: key %s is active in %s%n", keyring.activeId(), file);
+        out.println("Give the file to all nodes. They need no restart.");
+        return ExitCode.OK;
+    }
+}

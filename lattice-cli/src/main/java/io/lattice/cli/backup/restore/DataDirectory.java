@@ -1,0 +1,147 @@
+package io.lattice.cli.backup.restore;
+
+import io.lattice.cli.terminal.Progress;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.proto.peer.NameRecord;
+import io.lattice.server.backup.objects.FileFailures;
+import io.lattice.server.catalog.RestoredCatalog;
+import io.lattice.server.catalog.SeenNames;
+import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.RocksStore;
+import io.lattice.statemachine.storage.StoreOptions;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Restores tenants into the data directory of a node of a new cluster. Each Raft group gets its
+/// own store. All are built aside, and are moved into place only when the last is complete.
+public final class DataDirectory {
+
+    private static final String STAGING = "restoring.tmp";
+
+    private DataDirectory() {}
+
+    /// Checks that a directory is absent, is empty, or holds only what a killed restore has left.
+    public static void requireUsable(Path directory) throws IOException {
+        if (!Files.exists(directory)) {
+            return;
+        }
+        if (!Files.isDirectory(directory)) {
+            throw new IOException("--data-dir: " + directory + " is not a directory");
+        }
+        for (Path entry : FileTrees.list(directory)) {
+            if (!entry.endsWith("lost+found") && !isLeftOver(directory, entry)) {
+                throw new IOException(
+                        "--data-dir: found %s in %s; allowed an empty directory or a new one"
+                                .formatted(entry.getFileName(), directory));
+            }
+        }
+    }
+
+    private static boolean isLeftOver(Path directory, Path entry) {
+        return entry.endsWith(STAGING)
+                || (Files.exists(directory.resolve(STAGING))
+                        && (entry.endsWith(SeenNames.FILE)
+                                || String.valueOf(entry.getFileName())
+                                        .startsWith(RestoredState.FOLDER)));
+    }
+
+    /// Restores the tenants. After a failure, the directory is as it was.
+    ///
+    /// @param groups the tenants of each Raft group
+    /// @param catalog the edits of the catalog, or null if no group has it
+    /// @param formerOwners the restored tenants that had left the cluster
+    /// @param bump the amount by which to raise each tenant's revision
+    public static void restore(
+            Path directory,
+            Map<String, List<Restore>> groups,
+            @Nullable RestoredCatalog catalog,
+            List<NameRecord> formerOwners,
+            long bump,
+            Progress progress)
+            throws IOException {
+        requireUsable(directory);
+        boolean existed = Files.exists(directory);
+        FileTrees.createPrivateDirectory(directory);
+        Path staging = directory.resolve(STAGING);
+        for (Path entry : FileTrees.list(directory)) {
+            if (isLeftOver(directory, entry) && !entry.equals(staging)) {
+                FileTrees.delete(entry);
+            }
+        }
+        FileTrees.delete(staging);
+        try {
+            for (Map.Entry<String, List<Restore>> group : groups.entrySet()) {
+                var _ =
+                        RestoredState.makeAt(
+                                staging.resolve(folderOf(group.getKey())),
+                                Function.identity(),
+                                database ->
+                                        build(database, group.getValue(), catalog, bump, progress));
+            }
+            SeenNames.restore(staging, formerOwners);
+        } catch (IOException | RuntimeException e) {
+            FileTrees.delete(existed ? staging : directory);
+            FileFailures.throwIfFull(e, "--data-dir", directory);
+            throw e;
+        }
+        for (Path state : FileTrees.list(staging)) {
+            Files.move(state, directory.resolve(String.valueOf(state.getFileName())));
+        }
+        Files.delete(staging);
+        FileTrees.sync(directory);
+    }
+
+    private static String folderOf(String group) throws IOException {
+        if (group.isEmpty() || group.contains("/")) {
+            throw new IOException(
+                    "the backup names the group \"%s\", which no cluster can have"
+                            .formatted(group));
+        }
+        return group.equals(StandaloneManifest.GROUP)
+                ? RestoredState.FOLDER
+                : RestoredState.folderOfGroup(group);
+    }
+
+    /// Builds the store of one group, and returns its origin.
+    private static String build(
+            Path directory,
+            List<Restore> tenants,
+            @Nullable RestoredCatalog catalog,
+            long bump,
+            Progress progress)
+            throws IOException {
+        MessageDigest origin = SnapshotFile.sha256();
+        try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults());
+                Prefetch objects = Restore.prefetch(tenants)) {
+            for (Restore tenant : tenants) {
+                Restore.Result result =
+                        tenant.into(
+                                database,
+                                objects,
+                                directory.resolveSibling("snapshot"),
+                                tenant.revision(),
+                                bump,
+                                progress);
+                origin.update((result.origin() + "\n").getBytes(StandardCharsets.UTF_8));
+                if (catalog != null
+                        && tenant.timeline().tenant().equals(StandaloneManifest.CATALOG)) {
+                    origin.update(
+                            catalog.write(database, result.state())
+                                    .getBytes(StandardCharsets.UTF_8));
+                }
+            }
+            database.flush();
+        }
+        return HexFormat.of().formatHex(origin.digest());
+    }
+}

@@ -1,0 +1,144 @@
+package io.lattice.cli.backup.restore;
+
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+import io.lattice.cli.terminal.Progress;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.proto.manifest.TenantDocument;
+import io.lattice.server.catalog.RestoredCatalog;
+import io.lattice.statemachine.backup.SnapshotFile;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+
+/// What a backup knows about restored data beyond its content. A snapshot that is written from the backup
+/// carries it, so that importing the file is checked like importing the backup.
+///
+/// @param tenant the name of the data's owner, or empty if nothing is known
+/// @param life the life that owns the backup's location, or empty
+/// @param certificates the owner's identities in the backup's newest catalog
+/// @param doubt why the backup takes the owner for a former one, or empty
+/// @param highestRevision the highest revision in any timeline of the name
+public record DataOrigin(
+        String tenant,
+        String tenantId,
+        String life,
+        List<String> certificates,
+        String doubt,
+        long highestRevision) {
+    private static final String PREFIX = "origin/";
+
+    /// Reads the origin of a point. Damage elsewhere in the backup does not make this fail.
+    public static DataOrigin of(
+            Archive archive, TenantArchive saved, Restore restore, Progress progress)
+            throws IOException {
+        String doubt;
+        try {
+            doubt = archive.selection().formerOwner() ? null : saved.formerOwnership(restore);
+        } catch (IOException e) {
+            doubt = "that cannot be ruled out: " + e.getMessage();
+        }
+        return new DataOrigin(
+                restore.timeline().tenant(),
+                restore.tenantId(),
+                archive.owners().owner(),
+                readCertificates(archive, restore, progress),
+                Objects.requireNonNullElse(doubt, ""),
+                saved.highestRevision());
+    }
+
+    /// Reads what a snapshot carries.
+    public static DataOrigin of(SnapshotFile file) throws IOException {
+        Map<String, ByteString> carried = file.catalog();
+        Function<String, String> field =
+                key -> carried.getOrDefault(PREFIX + key, ByteString.EMPTY).toStringUtf8();
+        return new DataOrigin(
+                field.apply("tenant"),
+                field.apply("id"),
+                field.apply("life"),
+                field.apply("certificates").lines().toList(),
+                field.apply("doubt"),
+                Objects.requireNonNullElse(Longs.tryParse(field.apply("revision")), 0L));
+    }
+
+    /// Returns the entries that a snapshot carries.
+    public Map<String, String> entries() {
+        return Map.of(
+                PREFIX + "tenant",
+                tenant,
+                PREFIX + "id",
+                tenantId,
+                PREFIX + "life",
+                life,
+                PREFIX + "certificates",
+                String.join("\n", certificates),
+                PREFIX + "doubt",
+                doubt,
+                PREFIX + "revision",
+                Long.toString(highestRevision));
+    }
+
+    private static List<String> readCertificates(
+            Archive archive, Restore restore, Progress progress) {
+        String name = restore.timeline().tenant();
+        if (name.equals(StandaloneManifest.FIRST_TENANT)) {
+            return List.of();
+        }
+        try {
+            TenantArchive catalog = archive.tenant(StandaloneManifest.CATALOG);
+            if (catalog.all().isEmpty() || catalog.isForeign()) {
+                return List.of();
+            }
+            Restore newest = catalog.plan(null, new RestoreTarget.Latest(), Progress.NONE);
+            try (ScratchCopy copy = archive.copy(newest, newest.revision(), Progress.NONE)) {
+                TenantDocument document = new RestoredCatalog(copy.view()).tenant(name);
+                return document != null && document.getId().equals(restore.tenantId())
+                        ? document.getIdentities().getCertificatesList()
+                        : List.of();
+            }
+        } catch (IOException e) {
+            progress.warn("the certificates of the data's owner are unknown: " + e.getMessage());
+            return List.of();
+        }
+    }
+
+    /// Checks that a tenant does not get the data of an earlier tenant of its name. The ids decide only in the
+    /// cluster that owns the location, because another cluster creates its tenants with other ids. There, a former
+    /// owner is one whose certificates are revoked.
+    ///
+    /// @param option the option that an error names
+    /// @param target a refreshed importer
+    public void requireSameOwner(String option, Importer target)
+            throws IOException, InterruptedException {
+        if (!target.tenant().equals(tenant) || target.hasId(tenantId)) {
+            return;
+        }
+        requireNoDoubt(option);
+        if (!target.residence().getTenantId().equals(tenantId)
+                && !life.isEmpty()
+                && life.equals(target.clusterLife())) {
+            throw refusal(option, "the cluster has created that tenant again");
+        }
+        if (target.hasDismissed(certificates)) {
+            throw refusal(
+                    option,
+                    "its certificates are %s, of which this cluster has revoked some and the tenant lists none"
+                            .formatted(certificates));
+        }
+    }
+
+    /// Makes the part of that check which needs no administrator.
+    public void requireNoDoubt(String option) throws IOException {
+        if (!doubt.isEmpty()) {
+            throw refusal(option, doubt);
+        }
+    }
+
+    private IOException refusal(String option, String reason) {
+        return new IOException(
+                "%s: found the data of a former tenant %s (%s); allowed a restore into another name, or --former-owner to give that data to whoever has the name now"
+                        .formatted(option, tenant, reason));
+    }
+}

@@ -1,0 +1,76 @@
+package io.lattice.cli.backup.restore;
+
+import io.lattice.proto.store.ClockSetback;
+import io.lattice.server.backup.format.ObjectName;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
+import java.io.IOException;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// An exact place in a timeline: a revision within or at the end of the objects with a sequence.
+/// Restoring a point gives the same state whenever it is done, which a [RestoreTarget] does not.
+record Point(long sequence, long revision) {
+
+    private static final Pattern FORM =
+            Pattern.compile(
+                    "(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?");
+
+    static Point endOf(ObjectName name) {
+        return new Point(name.sequence(), name.revision());
+    }
+
+    /// Parses what [#toString] or [#asPosition] has printed.
+    static Point parse(String text) throws IOException {
+        Matcher parts = FORM.matcher(text);
+        if (!parts.matches()) {
+            throw new IOException(
+                    "the tenant's import is at \"%s\", which is no point in a backup"
+                            .formatted(text));
+        }
+        return new Point(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));
+    }
+
+    /// Returns this point as a standby's position. It includes one period that covers the setbacks of the
+    /// source's clocks, because a promotion may be unable to read the backup.
+    String asPosition(List<ClockSetback> setbacks) {
+        return setbacks.stream()
+                .reduce(ClockSetbacks::merged)
+                .map(all ->
+                        "%s setback %s-%s-%s"
+                                .formatted(
+                                        this,
+                                        all.getFirstSecond(),
+                                        all.getLastSecond(),
+                                        all.getMarkedSecond()))
+                .orElse(toString());
+    }
+
+    /// Returns the setback that [#asPosition] has recorded, if there is one.
+    static List<ClockSetback> setbacksOf(String position) {
+        Matcher parts = FORM.matcher(position);
+        if (!parts.matches() || parts.group(3) == null) {
+            return List.of();
+        }
+        return List.of(
+                ClockSetback.newBuilder()
+                        .setFirstSecond(Long.parseLong(parts.group(3)))
+                        .setLastSecond(Long.parseLong(parts.group(4)))
+                        .setMarkedSecond(Long.parseLong(parts.group(5)))
+                        .build());
+    }
+
+    /// Returns whether an object has this point's state, or leads to it.
+    boolean isIn(ObjectName name) {
+        return name.sequence() == sequence
+                && (name.revision() == revision
+                        || (name instanceof ObjectName.Segment segment
+                                && segment.first() <= revision
+                                && revision <= segment.revision()));
+    }
+
+    @Override
+    public String toString() {
+        return sequence + "-" + revision;
+    }
+}

@@ -1,0 +1,182 @@
+package io.lattice.cli.backup.undo;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.client.EtcdException;
+import io.lattice.cli.terminal.KeyText;
+import io.lattice.cli.terminal.Progress;
+import io.lattice.proto.console.UndoPlanView;
+import io.lattice.proto.console.UndoResult;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What an undo will do to each key. [#write] does exactly that, or leaves the key alone.
+public final class Plan implements AutoCloseable {
+    /// How many keys of each kind a summary names.
+    private static final int EXAMPLES_MAX = 5;
+
+    private static final String FINALIZERS =
+            "this deletes objects of Kubernetes without running their finalizers, so volumes and load balancers may be left behind";
+
+    private final EtcdClient cluster;
+    private final String title;
+
+    /// The option that means the same goal at any later time, which a relative time does not.
+    private final String option;
+
+    /// What the planning could not find out, or null.
+    private final @Nullable String warning;
+
+    private final StepFile steps;
+    private final Recreations recreations;
+
+    /// What became of the writes.
+    private final StepFile result;
+
+    Plan(
+            EtcdClient cluster,
+            String title,
+            String option,
+            @Nullable String warning,
+            StepFile steps,
+            Recreations recreations,
+            Path workDirectory)
+            throws IOException {
+        this.cluster = cluster;
+        this.title = title;
+        this.option = option;
+        this.warning = warning;
+        this.steps = steps;
+        this.recreations = recreations;
+        this.result = new StepFile(workDirectory);
+    }
+
+    /// Returns the number of keys to write.
+    public long writes() {
+        return steps.count(Verdict::isWrite);
+    }
+
+    /// Prints every key that is not back yet, each with what is to happen to it.
+    public void list(PrintWriter out) throws IOException, InterruptedException {
+        list(steps.read(verdict -> verdict != Verdict.ALREADY_BACK), out);
+    }
+
+    private static void list(Sequence<KeyStep> listed, PrintWriter out)
+            throws IOException, InterruptedException {
+        for (KeyStep step = listed.next(); step != null; step = listed.next()) {
+            out.printf("%-10s %s%n", step.verdict().label(), KeyText.of(step.key()));
+        }
+    }
+
+    /// Returns how many keys of each kind there are, and the first of them.
+    public UndoPlanView summary() throws IOException, InterruptedException {
+        UndoPlanView.Builder summary =
+                UndoPlanView.newBuilder().setTitle(title).setWrites(writes());
+        Map<Verdict, List<String>> examples = new EnumMap<>(Verdict.class);
+        boolean deletesObjects = false;
+        Sequence<KeyStep> all = steps.read(_ -> true);
+        for (KeyStep step = all.next(); step != null; step = all.next()) {
+            List<String> keys = examples.computeIfAbsent(step.verdict(), _ -> new ArrayList<>());
+            if (keys.size() < EXAMPLES_MAX && step.verdict() != Verdict.ALREADY_BACK) {
+                keys.add(KeyText.of(step.key()));
+            }
+            deletesObjects |=
+                    step.verdict() == Verdict.DELETE && KubernetesKeys.isObject(step.key());
+        }
+        summary.setWarning(
+                Stream.of(deletesObjects ? FINALIZERS : null, warning)
+                        .filter(Objects::nonNull)
+                        .collect(Collectors.joining("; ")));
+        examples.forEach((verdict, keys) ->
+                summary.addPartsBuilder()
+                        .setDescription(verdict.description())
+                        .setKeys(steps.count(verdict::equals))
+                        .addAllExamples(keys));
+        return summary.build();
+    }
+
+    /// Prints the [#summary].
+    public void summarize(PrintWriter out) throws IOException, InterruptedException {
+        UndoPlanView summary = summary();
+        out.println("lattice: " + title);
+        for (UndoPlanView.Part part : summary.getPartsList()) {
+            out.println("  %s: %d".formatted(part.getDescription(), part.getKeys()));
+            part.getExamplesList().forEach(key -> out.println("      " + key));
+            if (part.getExamplesCount() > 0 && part.getKeys() > part.getExamplesCount()) {
+                out.println(
+                        "      and %d more".formatted(part.getKeys() - part.getExamplesCount()));
+            }
+        }
+        if (summary.getPartsCount() == 0) {
+            out.println("  no key is concerned");
+        }
+        if (writes() > 0) {
+            out.println("lattice: if this undo is interrupted, run it again with " + option);
+        }
+        if (!summary.getWarning().isEmpty()) {
+            out.println("lattice: warning: " + summary.getWarning());
+        }
+    }
+
+    /// Writes the plan. That is not atomic.
+    public void write(Progress progress) throws IOException, InterruptedException {
+        progress.begin("writing", writes());
+        try {
+            recreations.begin(steps);
+            new Batches<>(new PlanWriter(cluster, recreations, result, progress))
+                    .sendAll(steps.read(Verdict::isWrite));
+        } catch (EtcdException e) {
+            throw new IOException(
+                    "stopped after %d of %d keys; remove the cause and run the undo again with %s: %s"
+                            .formatted(result.count(_ -> true), writes(), option, e.getMessage()),
+                    e);
+        }
+    }
+
+    /// Prints what [#write] has done, with every key that could not go back.
+    ///
+    /// @return whether there is no such key
+    public boolean report(PrintWriter out) throws IOException, InterruptedException {
+        list(steps.read(Verdict::isMiss), out);
+        list(result.read(Verdict::isMiss), out);
+        out.println(
+                "lattice: keys written: %d, already back: %d, left alone: %d"
+                        .formatted(
+                                result.count(Verdict::isWrite),
+                                total(Verdict.ALREADY_BACK::equals),
+                                total(Verdict::isMiss) + total(Verdict.HEARTBEAT::equals)));
+        if (!recreations.isComplete()) {
+            out.println(
+                    "lattice: warning: revisions after the planning were compacted, so a key that was created and deleted again there has been restored");
+        }
+        return total(Verdict::isMiss) == 0;
+    }
+
+    /// Returns what [#write] has done.
+    public UndoResult result() {
+        return UndoResult.newBuilder()
+                .setWritten(result.count(Verdict::isWrite))
+                .setMissed(total(Verdict::isMiss))
+                .build();
+    }
+
+    private long total(Predicate<Verdict> wanted) {
+        return steps.count(wanted) + result.count(wanted);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (steps) {
+            result.close();
+        }
+    }
+}

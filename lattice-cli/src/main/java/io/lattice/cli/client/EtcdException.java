@@ -1,0 +1,76 @@
+package io.lattice.cli.client;
+
+import io.grpc.Status;
+import io.lattice.statemachine.txn.Refusal;
+import java.io.IOException;
+import java.net.ConnectException;
+import org.jspecify.annotations.Nullable;
+
+/// Thrown when a cluster rejects a request, or when none of its endpoints
+/// responds before the retry timeout.
+public final class EtcdException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Status status;
+
+    EtcdException(String message, Status status, @Nullable Throwable cause) {
+        super(message, cause);
+        this.status = status;
+    }
+
+    /// Returns whether the requested revision has been compacted.
+    public boolean isCompacted() {
+        return status.getCode() == Status.Code.OUT_OF_RANGE
+                && String.valueOf(status.getDescription()).contains("has been compacted");
+    }
+
+    /// Returns whether a request or its response exceeded a size limit.
+    public boolean isTooLarge() {
+        String text = String.valueOf(status.getDescription());
+        return text.contains("request is too large")
+                || text.contains("larger than max")
+                || text.contains("exceeds maximum size");
+    }
+
+    /// Returns the cluster's own words, without the endpoints and the code.
+    public String reason() {
+        return String.valueOf(status.getDescription()).replaceFirst("^lattice: ", "");
+    }
+
+    public boolean hasCode(Status.Code code) {
+        return status.getCode() == code;
+    }
+
+    /// Returns whether the cluster refused the request for a given reason.
+    public boolean is(Refusal refusal) {
+        return refusal.text().equals(status.getDescription());
+    }
+
+    /// Returns whether the same request may succeed later.
+    public boolean isTransient() {
+        return EtcdClient.mayPass(status);
+    }
+
+    /// Returns this failure in the words for a user of one of Lattice's own commands.
+    public IOException explained() {
+        if (hasCode(Status.Code.UNIMPLEMENTED)) {
+            return new IOException(
+                    "found an etcd or an older Lattice at the endpoints; allowed a Lattice that has this command",
+                    this);
+        }
+        return isTransient() ? this : new IOException(reason(), this);
+    }
+
+    /// Returns the cause in a few words, for a list of endpoints.
+    public String brief() {
+        Throwable below = status.getCause();
+        return switch (status.getCode()) {
+            case UNIMPLEMENTED -> "it is an etcd or an older Lattice";
+            case DEADLINE_EXCEEDED -> "no response in time";
+            default ->
+                    below instanceof ConnectException
+                            ? "the connection has failed"
+                            : reason() + (below == null ? "" : " (" + below.getMessage() + ")");
+        };
+    }
+}

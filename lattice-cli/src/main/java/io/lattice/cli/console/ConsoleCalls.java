@@ -1,0 +1,199 @@
+package io.lattice.cli.console;
+
+import com.google.common.base.Enums;
+import com.google.common.primitives.Longs;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.inspect.ClusterSurvey;
+import io.lattice.cli.inspect.KeyVersions;
+import io.lattice.cli.inspect.LoadDimension;
+import io.lattice.cli.inspect.LoadRates;
+import io.lattice.cli.inspect.LoadSampler;
+import io.lattice.cli.inspect.Nodes;
+import io.lattice.cli.inspect.RecentChanges;
+import io.lattice.cli.inspect.SpaceScan;
+import io.lattice.cli.inspect.WatchStreams;
+import io.lattice.proto.admin.DescribeHistoryResponse;
+import io.lattice.proto.console.ChangesQuery;
+import io.lattice.proto.console.ConsoleSession;
+import io.lattice.proto.console.KeyEdit;
+import io.lattice.proto.console.LoadQuery;
+import io.lattice.proto.console.LoadView;
+import io.lattice.proto.console.MomentQuery;
+import io.lattice.proto.console.MomentView;
+import io.lattice.proto.console.SpaceProgress;
+import io.lattice.proto.console.UndoPlanView;
+import io.lattice.proto.console.UndoQuery;
+import io.lattice.proto.console.VersionsQuery;
+import io.lattice.proto.inspect.BrowseRequest;
+import io.lattice.proto.inspect.InspectGrpc;
+import io.lattice.proto.inspect.LeasesRequest;
+import io.lattice.proto.inspect.SearchRequest;
+import io.lattice.proto.inspect.UsageRequest;
+import io.lattice.server.observability.BuildVersion;
+import io.lattice.server.time.LocalZone;
+import io.lattice.server.time.Moments;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The fixed list of calls that the page may make. Requests and responses are the messages of
+/// `console.proto` and `inspect.proto` in JSON, so keys travel as base64 and 64-bit numbers as strings.
+/// Thread-safe.
+final class ConsoleCalls {
+    private static final int VERSIONS_MAX = 10;
+    private static final int CHANGES_MAX = 50;
+    private static final int PREFIXES_MAX = 300;
+    private static final Duration SAMPLE_WAIT = Duration.ofSeconds(1);
+
+    private final EtcdClient cluster;
+    private final Nodes nodes;
+    private final LoadSampler sampler;
+    private final @Nullable Edits edits;
+
+    /// Creates the calls.
+    ///
+    /// @param edits null if the console is read-only
+    ConsoleCalls(EtcdClient cluster, Nodes nodes, @Nullable Edits edits) {
+        this.cluster = cluster;
+        this.nodes = nodes;
+        this.sampler = new LoadSampler(nodes);
+        this.edits = edits;
+    }
+
+    /// Makes a call. Only `space` has several responses.
+    void call(String name, String json, Consumer<Message> responses)
+            throws IOException, InterruptedException {
+        responses.accept(
+                switch (name) {
+                    case "session" ->
+                            ConsoleSession.newBuilder()
+                                    .setWritable(edits != null)
+                                    .setVersion(BuildVersion.lattice())
+                                    .build();
+                    case "status" -> ClusterSurvey.of(nodes);
+                    case "browse" ->
+                            inspect(
+                                    InspectGrpc.InspectBlockingStub::browse,
+                                    parse(json, BrowseRequest.newBuilder()).build());
+                    case "search" ->
+                            inspect(
+                                    InspectGrpc.InspectBlockingStub::search,
+                                    parse(json, SearchRequest.newBuilder()).build());
+                    case "leases" ->
+                            inspect(
+                                    InspectGrpc.InspectBlockingStub::leases,
+                                    parse(json, LeasesRequest.newBuilder()).build());
+                    case "versions" ->
+                            KeyVersions.of(
+                                    cluster,
+                                    parse(json, VersionsQuery.newBuilder()).build(),
+                                    VERSIONS_MAX);
+                    case "changes" ->
+                            RecentChanges.of(
+                                    cluster,
+                                    parse(json, ChangesQuery.newBuilder()).build(),
+                                    CHANGES_MAX);
+                    case "moment" ->
+                            moment(parse(json, MomentQuery.newBuilder()).getText().strip());
+                    case "space" ->
+                            space(parse(json, UsageRequest.newBuilder()).build(), responses);
+                    case "load" -> load(parse(json, LoadQuery.newBuilder()).getBy());
+                    case "watchers" -> WatchStreams.of(nodes);
+                    case "edit" -> edits().edit(parse(json, KeyEdit.newBuilder()).build());
+                    case "plan-undo" ->
+                            edits().planUndo(parse(json, UndoQuery.newBuilder()).build());
+                    case "undo" -> edits().undo(parse(json, UndoPlanView.newBuilder()).getId());
+                    default ->
+                            throw new CallRefusedException(
+                                    HttpURLConnection.HTTP_NOT_FOUND,
+                                    "there is no such call",
+                                    null);
+                });
+    }
+
+    private static <B extends Message.Builder> B parse(String json, B request)
+            throws CallRefusedException {
+        try {
+            JsonFormat.parser().merge(json, request);
+            return request;
+        } catch (InvalidProtocolBufferException e) {
+            throw CallRefusedException.bad(
+                    "found a request that cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    private <Q, A> A inspect(BiFunction<InspectGrpc.InspectBlockingStub, Q, A> method, Q request)
+            throws IOException, InterruptedException {
+        return cluster.inspect(stub -> method.apply(stub, request));
+    }
+
+    private Edits edits() throws CallRefusedException {
+        if (edits == null) {
+            throw new CallRefusedException(
+                    HttpURLConnection.HTTP_FORBIDDEN,
+                    "found a read-only console; allowed one that was started with --write",
+                    null);
+        }
+        return edits;
+    }
+
+    private LoadView load(String by) throws IOException, InterruptedException {
+        LoadDimension dimension =
+                Enums.getIfPresent(LoadDimension.class, by.toUpperCase(Locale.ROOT)).orNull();
+        if (dimension == null) {
+            throw CallRefusedException.bad(
+                    "by: found \"%s\"; allowed client, connection, user, prefix, tenant or method"
+                            .formatted(by),
+                    null);
+        }
+        return LoadRates.of(List.of(sampler.sample(SAMPLE_WAIT)), dimension);
+    }
+
+    private SpaceProgress space(UsageRequest request, Consumer<Message> responses)
+            throws IOException, InterruptedException {
+        return SpaceProgress.newBuilder()
+                .setResult(
+                        new SpaceScan(cluster, new PageProgress(responses))
+                                .run(request, PREFIXES_MAX))
+                .build();
+    }
+
+    /// Returns the revision that a number or a time names.
+    private MomentView moment(String text) throws IOException, InterruptedException {
+        Long revision = Longs.tryParse(text);
+        if (revision != null && revision > 0) {
+            return MomentView.newBuilder().setRevision(revision).build();
+        }
+        long second;
+        try {
+            second = Moments.parse(text, ZonedDateTime.now(LocalZone.of(System.getenv())));
+        } catch (IllegalArgumentException e) {
+            throw CallRefusedException.bad(e.getMessage() + ", or a revision", e);
+        }
+        DescribeHistoryResponse history = cluster.history(second);
+        if (history.hasSetback()) {
+            throw new IOException(Moments.describe(history.getSetback()));
+        }
+        if (history.getRevisionAt() == 0) {
+            throw new IOException(
+                    "found %s; allowed %s"
+                            .formatted(
+                                    Moments.format(second),
+                                    history.getEarliestSecond() == 0
+                                            ? "a revision, because the history records no times"
+                                            : "a time from "
+                                                    + Moments.format(history.getEarliestSecond())
+                                                    + " on, where the history begins"));
+        }
+        return MomentView.newBuilder().setRevision(history.getRevisionAt()).build();
+    }
+}

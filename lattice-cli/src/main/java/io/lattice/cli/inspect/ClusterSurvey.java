@@ -1,0 +1,130 @@
+package io.lattice.cli.inspect;
+
+import io.lattice.proto.console.ClusterView;
+import io.lattice.proto.console.Finding;
+import io.lattice.proto.console.NodeView;
+import io.lattice.proto.inspect.GroupReport;
+import io.lattice.proto.inspect.MemberReport;
+import io.lattice.proto.inspect.NodeReport;
+import io.lattice.proto.inspect.TenantReport;
+import java.io.IOException;
+import java.net.URI;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Joins the reports of all nodes into one view of the cluster.
+public final class ClusterSurvey {
+    private final List<Nodes.Answer<NodeReport>> answers;
+    private final SortedMap<String, NodeView.Builder> nodes = new TreeMap<>();
+    private final SortedMap<String, GroupReport> groups = new TreeMap<>();
+    private final Map<String, TenantReport> tenants = new TreeMap<>();
+
+    ClusterSurvey(List<Nodes.Answer<NodeReport>> answers) {
+        this.answers = answers;
+    }
+
+    /// Asks the nodes, and judges what they report.
+    ///
+    /// @throws IOException if the cluster refuses the call
+    public static ClusterView of(Nodes nodes) throws IOException {
+        return new ClusterSurvey(nodes.reports()).view();
+    }
+
+    ClusterView view() {
+        ClusterView.Builder view = ClusterView.newBuilder();
+        for (Nodes.Answer<NodeReport> answer : answers) {
+            if (answer.value() != null) {
+                view.setCluster(answer.value().getCluster()).setTenant(answer.value().getTenant());
+                add(answer.endpoint(), answer.value());
+            }
+        }
+        for (Nodes.Answer<NodeReport> answer : answers) {
+            NodeView.Builder node = nodes.get(answer.node());
+            if (node != null && node.getEndpoint().isEmpty()) {
+                node.setEndpoint(answer.endpoint().getAuthority());
+            }
+        }
+        Nodes.values(answers).stream()
+                .flatMap(report -> report.getOtherGroupsList().stream())
+                .sorted(Comparator.comparing(group -> !group.getConfirmed()))
+                .forEach(group -> groups.putIfAbsent(group.getName(), group));
+        groups.values().forEach(this::addRoles);
+        nodes.values().forEach(view::addNodes);
+        view.addAllGroups(groups.values()).addAllTenants(ordered(view.getTenant()));
+        List<Finding> findings = Findings.of(view, answers);
+        return view.addAllFindings(findings)
+                .setHealthy(findings.stream().noneMatch(Finding::getProblem))
+                .setVerdict(verdict(findings))
+                .build();
+    }
+
+    /// Returns the tenants by name, but the caller's own first, and then those with an alarm.
+    private List<TenantReport> ordered(String own) {
+        return tenants.values().stream()
+                .sorted(
+                        Comparator.comparing((TenantReport tenant) -> !tenant.getName().equals(own))
+                                .thenComparing(tenant -> tenant.getAlarmsCount() == 0))
+                .toList();
+    }
+
+    private static String verdict(List<Finding> findings) {
+        if (findings.isEmpty()) {
+            return "The cluster is healthy.";
+        }
+        return findings.getFirst().getProblem()
+                ? findings.getFirst().getText()
+                : "The cluster works, but needs attention.";
+    }
+
+    private NodeView.Builder node(String name) {
+        return nodes.computeIfAbsent(name, _ -> NodeView.newBuilder().setName(name));
+    }
+
+    private void add(URI endpoint, NodeReport report) {
+        node(report.getNode())
+                .setState(NodeView.State.UP)
+                .setEndpoint(endpoint.getAuthority())
+                .setVersion(report.getVersion())
+                .setDiskBytes(report.getDiskBytes())
+                .setFreeBytes(report.getFreeBytes());
+        for (MemberReport member : Nodes.membersOf(report)) {
+            NodeView.Builder node = node(member.getNode());
+            node.setSilentSeconds(Math.max(node.getSilentSeconds(), member.getSilentSeconds()));
+            if (member.getResponds() && node.getState() == NodeView.State.DOWN) {
+                node.setState(NodeView.State.HEARD);
+            }
+        }
+        for (GroupReport group : report.getGroupsList()) {
+            GroupReport known = groups.get(group.getName());
+            if (known == null
+                    || (group.getConfirmed()
+                            && (!known.getConfirmed()
+                                    || group.getLeader().equals(report.getNode())))) {
+                groups.put(group.getName(), group);
+            }
+        }
+        report.getTenantsList()
+                .forEach(tenant ->
+                        tenants.merge(
+                                tenant.getName(),
+                                tenant,
+                                (one, other) ->
+                                        other.getRevision() > one.getRevision() ? other : one));
+    }
+
+    private void addRoles(GroupReport group) {
+        for (MemberReport member : group.getMembersList()) {
+            boolean leads = group.getConfirmed() && member.getNode().equals(group.getLeader());
+            NodeView.Builder node = node(member.getNode());
+            node.addRoles(
+                            group.getName()
+                                    + (leads
+                                            ? " leader"
+                                            : member.getListener() ? " listener" : " voter"))
+                    .setLagEntries(Math.max(node.getLagEntries(), member.getLagEntries()));
+        }
+    }
+}

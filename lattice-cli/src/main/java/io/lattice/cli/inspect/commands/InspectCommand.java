@@ -1,0 +1,43 @@
+package io.lattice.cli.inspect.commands;
+
+import com.google.protobuf.ByteString;
+import io.lattice.cli.client.ClusterAddress;
+import io.lattice.cli.terminal.ClusterCommand;
+import java.util.HexFormat;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// A command that calls the `Inspect` service for one tenant.
+abstract class InspectCommand extends ClusterCommand {
+    @Option(
+            names = "--tenant",
+            paramLabel = "NAME",
+            description = "The tenant (default: the client's own).")
+    private @Nullable String tenant;
+
+    InspectCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    final ClusterAddress address() {
+        return address(tenant);
+    }
+
+    final void requireWithin(String option, long found, long min, long max) {
+        if (found < min || found > max) {
+            throw misused("%s: found %d; allowed %d to %d".formatted(option, found, min, max));
+        }
+    }
+
+    /// Returns the bytes of a key or prefix on the command line.
+    ///
+    /// @param hex whether it is given in hexadecimal
+    final ByteString bytes(String text, boolean hex) {
+        if (hex && (text.length() % 2 != 0 || !text.chars().allMatch(HexFormat::isHexDigit))) {
+            throw misused(
+                    "--hex: found \"%s\"; allowed pairs of hexadecimal digits".formatted(text));
+        }
+        return hex ? ByteString.fromHex(text) : ByteString.copyFromUtf8(text);
+    }
+}

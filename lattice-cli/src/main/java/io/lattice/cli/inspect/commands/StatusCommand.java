@@ -1,0 +1,148 @@
+package io.lattice.cli.inspect.commands;
+
+import io.lattice.cli.inspect.ClusterSurvey;
+import io.lattice.cli.inspect.Nodes;
+import io.lattice.cli.terminal.Table;
+import io.lattice.proto.console.ClusterView;
+import io.lattice.proto.console.Finding;
+import io.lattice.proto.console.NodeView;
+import io.lattice.proto.inspect.GroupReport;
+import io.lattice.proto.inspect.TenantReport;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+
+/// Implements `lattice status`.
+@Command(
+        name = "status",
+        sortOptions = false,
+        description = {
+            "Say whether the cluster is healthy and what to do, and list its nodes, groups and tenants.",
+            "It needs no leader."
+        },
+        footer = {
+            "",
+            "Exit status: 0 healthy or only warnings, 1 a problem or no response, 2 wrong usage."
+        })
+final class StatusCommand extends InspectCommand {
+    private static final int TENANTS_LISTED_MAX = 10;
+    private static final int FINDINGS_LISTED_MAX = 10;
+
+    StatusCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    protected int run() throws IOException {
+        ClusterView view;
+        try (Nodes nodes = new Nodes(address())) {
+            view = ClusterSurvey.of(nodes);
+        }
+        print(view, out -> print(view, out));
+        return view.getHealthy() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    private void print(ClusterView view, PrintWriter out) {
+        if (view.getHealthy()) {
+            out.println(view.getVerdict());
+        }
+        for (Finding finding :
+                view.getFindingsList().stream().limit(FINDINGS_LISTED_MAX).toList()) {
+            out.println((finding.getProblem() ? "PROBLEM: " : "Warning: ") + finding.getText());
+            out.println("         " + finding.getAdvice());
+        }
+        printRest(out, view.getFindingsCount() - FINDINGS_LISTED_MAX, "findings");
+        if (view.getNodesCount() > 0) {
+            int columns = columns();
+            for (Table table : List.of(nodes(view), groups(view), tenants(view))) {
+                out.println();
+                table.lines(columns).forEach(out::println);
+            }
+            printRest(out, view.getTenantsCount() - TENANTS_LISTED_MAX, "tenants");
+        }
+    }
+
+    private static void printRest(PrintWriter out, int count, String things) {
+        if (count > 0) {
+            out.printf("--json lists %d more %s.%n", count, things);
+        }
+    }
+
+    private static Table nodes(ClusterView view) {
+        Table table =
+                new Table("NODE", "STATE", "ROLES", "LAG", "DISK FREE", "VERSION", "ENDPOINT")
+                        .numbers(3, 4);
+        for (NodeView node : view.getNodesList()) {
+            table.add(
+                    node.getName(),
+                    switch (node.getState()) {
+                        case UP -> "up";
+                        case HEARD -> "no report";
+                        case DOWN, UNRECOGNIZED -> "DOWN";
+                    },
+                    orDash(String.join(", ", node.getRolesList())),
+                    Table.count(node.getLagEntries()),
+                    node.getDiskBytes() == 0 ? "-" : Table.bytes(node.getFreeBytes()),
+                    orDash(node.getVersion()),
+                    orDash(node.getEndpoint()));
+        }
+        return table;
+    }
+
+    private static Table groups(ClusterView view) {
+        Table table =
+                new Table("GROUP", "LEADER", "TERM", "APPLIED", "DURABILITY", "LEVEL")
+                        .numbers(2, 3);
+        for (GroupReport group : view.getGroupsList()) {
+            table.add(
+                    group.getName(),
+                    group.getConfirmed() ? group.getLeader() : "NONE",
+                    group.getTerm(),
+                    Table.count(group.getAppliedIndex()),
+                    orDash(group.getDurability()),
+                    group.hasFeatureLevel() ? Integer.toString(group.getFeatureLevel()) : "-");
+        }
+        return table;
+    }
+
+    private static Table tenants(ClusterView view) {
+        Table table =
+                new Table(
+                                "TENANT",
+                                "GROUP",
+                                "KEYS",
+                                "STORED",
+                                "QUOTA",
+                                "REVISION",
+                                "ALARMS",
+                                "BACKUP")
+                        .numbers(2, 5);
+        for (TenantReport tenant :
+                view.getTenantsList().stream().limit(TENANTS_LISTED_MAX).toList()) {
+            table.add(
+                    tenant.getName() + (tenant.getSuspended() ? " (suspended)" : ""),
+                    tenant.getGroup(),
+                    tenant.hasKeys() ? Table.count(tenant.getKeys()) : "-",
+                    Table.bytes(tenant.getStoredBytes()),
+                    tenant.getQuotaBytes() == 0 ? "-" : Table.bytes(tenant.getQuotaBytes()),
+                    tenant.getRevision(),
+                    orDash(String.join(",", tenant.getAlarmsList())),
+                    tenant.hasBackup()
+                            ? tenant.getBackup()
+                                    .getState()
+                                    .name()
+                                    .toLowerCase(Locale.ROOT)
+                                    .replace('_', ' ')
+                            : "off");
+        }
+        return table;
+    }
+
+    private static String orDash(String text) {
+        return text.isEmpty() ? "-" : text;
+    }
+}

@@ -1,0 +1,97 @@
+package io.lattice.cli.inspect.commands;
+
+import io.lattice.cli.inspect.LoadDimension;
+import io.lattice.cli.inspect.LoadRates;
+import io.lattice.cli.inspect.LoadSampler;
+import io.lattice.cli.inspect.Nodes;
+import io.lattice.cli.terminal.Confirmation;
+import io.lattice.proto.console.LoadView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
+
+/// Implements `lattice top`.
+@Command(
+        name = "top",
+        sortOptions = false,
+        description = {
+            "Show who loads the cluster, on all its nodes.",
+            "In a terminal the table is live. Elsewhere, or with --seconds or --json, it measures once."
+        })
+final class TopCommand extends InspectCommand {
+    private static final int SECONDS_DEFAULT = 3;
+    private static final int SECONDS_MAX = 600;
+    private static final int ROWS_MAX = 1_000;
+
+    /// Nodes stop counting after ten seconds without a call, so a slow one cannot be waited for longer.
+    private static final Duration SAMPLE_WAIT = Duration.ofSeconds(5);
+
+    private static final Duration SAMPLE_PAUSE = Duration.ofSeconds(1);
+
+    @Option(
+            names = "--by",
+            paramLabel = "WHAT",
+            description = "client, connection, user, prefix, tenant or method (default: client).")
+    private LoadDimension by = LoadDimension.CLIENT;
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "N",
+            description = "Measure once, for this long (default: " + SECONDS_DEFAULT + ").")
+    private @Nullable Integer seconds;
+
+    @Option(
+            names = "--limit",
+            paramLabel = "N",
+            defaultValue = "20",
+            description = "The most rows of a single table (default: ${DEFAULT-VALUE}).")
+    private int limit;
+
+    TopCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    protected int run() throws IOException, InterruptedException {
+        int measured = Objects.requireNonNullElse(seconds, SECONDS_DEFAULT);
+        requireWithin("--seconds", measured, 1, SECONDS_MAX);
+        requireWithin("--limit", limit, 1, ROWS_MAX);
+        try (Nodes nodes = new Nodes(address())) {
+            LoadSampler sampler = new LoadSampler(nodes);
+            LoadSampler.Sample first = sampler.sample(SAMPLE_WAIT);
+            if (first.responses().isEmpty()) {
+                throw new IOException(
+                        "no endpoint responds: " + String.join("; ", first.missing()));
+            }
+            if (seconds == null && !printsJson() && Confirmation.isAtTerminal()) {
+                TopScreen.show(sampler, by);
+            } else {
+                LoadView view = measure(sampler, Duration.ofSeconds(measured));
+                print(
+                        view,
+                        out -> LoadText.lines(view, by, limit, columns()).forEach(out::println));
+            }
+        }
+        return ExitCode.OK;
+    }
+
+    private LoadView measure(LoadSampler sampler, Duration time)
+            throws IOException, InterruptedException {
+        List<LoadSampler.Sample> samples = new ArrayList<>();
+        long end = System.nanoTime() + time.toNanos();
+        do {
+            Thread.sleep(
+                    Duration.ofNanos(
+                            Math.clamp(end - System.nanoTime(), 0, SAMPLE_PAUSE.toNanos())));
+            samples.add(sampler.sample(SAMPLE_WAIT));
+        } while (System.nanoTime() - end < 0);
+        return LoadRates.of(samples, by);
+    }
+}

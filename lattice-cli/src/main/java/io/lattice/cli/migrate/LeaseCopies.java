@@ -1,0 +1,180 @@
+package io.lattice.cli.migrate;
+
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.client.EtcdException;
+import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
+import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
+import io.lattice.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.lattice.proto.etcdserverpb.LeaseLeasesRequest;
+import io.lattice.proto.etcdserverpb.LeaseStatus;
+import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Mirrors the source cluster's leases in the target cluster during a migration. Each lease is
+/// granted under the same id, and is renewed for as long as it exists in the source. After
+/// switching clusters, clients can therefore keep their leases alive under the ids that they
+/// already have.
+final class LeaseCopies implements AutoCloseable {
+    private static final long POLL_MS = 500;
+
+    /// The maximum number of renewals in flight.
+    private static final int AT_ONCE = 100;
+
+    private final EtcdClient from;
+    private final EtcdClient to;
+
+    /// The next renewal time of each lease, in terms of `System.nanoTime`.
+    private final Map<Long, Long> dueNanos = new ConcurrentHashMap<>();
+
+    private final Thread renewer =
+            Thread.ofPlatform().daemon().name("lattice-leases").unstarted(this::renew);
+
+    /// All leases ever mirrored. If one has to be granted again, it has expired in the target
+    /// cluster, and its keys were deleted there.
+    private final Set<Long> heldOnce = new HashSet<>();
+
+    private volatile boolean lost;
+    private volatile @Nullable IOException failure;
+
+    LeaseCopies(EtcdClient from, EtcdClient to) {
+        this.from = from;
+        this.to = to;
+        renewer.start();
+    }
+
+    /// Ensures that a lease exists in the target cluster and is being renewed.
+    ///
+    /// @return false if the lease has ended in the source cluster
+    boolean hold(long id) throws IOException, InterruptedException {
+        if (dueNanos.containsKey(id)) {
+            return true;
+        }
+        LeaseTimeToLiveResponse lease =
+                from.lease(leases ->
+                        leases.leaseTimeToLive(
+                                LeaseTimeToLiveRequest.newBuilder().setID(id).build()));
+        if (lease.getTTL() <= 0) {
+            return false;
+        }
+        long ttl = lease.getGrantedTTL();
+        try {
+            to.lease(leases ->
+                    leases.leaseGrant(
+                            LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
+            lost |= heldOnce.contains(id);
+        } catch (EtcdException e) {
+            if (!e.hasCode(Status.Code.FAILED_PRECONDITION)) {
+                throw e;
+            }
+            // The lease already exists in the target cluster.
+        }
+        heldOnce.add(id);
+        // Renew immediately, because the response reports the lease's TTL in the target.
+        dueNanos.put(id, System.nanoTime());
+        return true;
+    }
+
+    /// Mirrors the leases that have appeared in the source, and stops renewing those that have
+    /// ended.
+    void follow() throws IOException, InterruptedException {
+        Set<Long> living =
+                from
+                        .lease(leases ->
+                                leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()))
+                        .getLeasesList()
+                        .stream()
+                        .map(LeaseStatus::getID)
+                        .collect(Collectors.toCollection(HashSet::new));
+        dueNanos.keySet().retainAll(living);
+        for (long id : living) {
+            hold(id);
+        }
+    }
+
+    /// Returns whether a lease has ended only in the target cluster, taking its keys with it, and
+    /// clears that flag.
+    boolean takeLost() throws IOException {
+        IOException failed = failure;
+        if (failed != null) {
+            throw failed;
+        }
+        boolean was = lost;
+        lost = false;
+        return was;
+    }
+
+    private void renew() {
+        try {
+            while (true) {
+                long now = System.nanoTime();
+                List<Long> due =
+                        dueNanos.entrySet().stream()
+                                .filter(lease -> now - lease.getValue() >= 0)
+                                .map(Map.Entry::getKey)
+                                .limit(AT_ONCE)
+                                .toList();
+                if (due.isEmpty()) {
+                    Thread.sleep(POLL_MS);
+                } else {
+                    renew(due);
+                }
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        } catch (IOException e) {
+            failure = e;
+        }
+    }
+
+    private void renew(List<Long> due) throws IOException, InterruptedException {
+        // Fails if no endpoint responds for a long time. Opening a stream would not detect that.
+        to.revision();
+        BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream = to.keepAlive();
+        try {
+            for (long id : due) {
+                stream.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+            }
+            for (int i = 0; i < due.size(); i++) {
+                LeaseKeepAliveResponse response = stream.read();
+                if (response == null) {
+                    return;
+                }
+                renewed(response);
+            }
+        } catch (StatusException e) {
+            if (!EtcdClient.mayPass(e.getStatus())) {
+                throw to.failure(e.getStatus(), e);
+            }
+            to.leave();
+        } finally {
+            stream.cancel("no longer needed", null);
+        }
+    }
+
+    private void renewed(LeaseKeepAliveResponse response) {
+        long ttlNanos = TimeUnit.SECONDS.toNanos(response.getTTL());
+        if (ttlNanos > 0) {
+            long next = System.nanoTime() + ttlNanos / 3;
+            dueNanos.computeIfPresent(response.getID(), (_, _) -> next);
+        } else if (dueNanos.remove(response.getID()) != null) {
+            lost = true;
+        }
+    }
+
+    @Override
+    public void close() {
+        renewer.interrupt();
+    }
+}

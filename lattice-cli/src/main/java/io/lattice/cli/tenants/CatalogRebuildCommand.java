@@ -1,0 +1,53 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.Confirmation;
+import io.lattice.proto.admin.RebuildCatalogRequest;
+import io.lattice.proto.admin.RebuildCatalogResponse;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// Implements `lattice catalog rebuild`.
+@Command(
+        name = "rebuild",
+        sortOptions = false,
+        description = {
+            "End a conflict between the catalog in group g1 and the copy of a node.",
+            "It prints the changes first. Revoked identities stay revoked, and no data is deleted."
+        })
+final class CatalogRebuildCommand extends AdminCommand {
+    @Option(
+            names = "--from-node",
+            paramLabel = "NODE",
+            description =
+                    "Replace the catalog by the copy of this node, which lattice status names.")
+    private String node = "";
+
+    @Option(names = "--keep", description = "Replace the nodes' copies by the catalog instead.")
+    private boolean keep;
+
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    CatalogRebuildCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        if (keep != node.isEmpty()) {
+            throw misused("exactly one of --from-node and --keep is needed");
+        }
+        RebuildCatalogRequest.Builder request =
+                RebuildCatalogRequest.newBuilder().setFromNode(node).setKeep(keep);
+        RebuildCatalogResponse plan = cluster.admin(admin -> admin.rebuildCatalog(request.build()));
+        plan.getChangesList().forEach((printsJson() ? err() : out())::println);
+        confirmation.require("Make these changes?");
+        request.setPlan(plan.getPlan());
+        say(
+                cluster.admin(admin -> admin.rebuildCatalog(request.build())),
+                "the catalog is rebuilt; `lattice status` shows whether a tenant lacks its data");
+    }
+}

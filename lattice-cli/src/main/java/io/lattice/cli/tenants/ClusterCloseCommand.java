@@ -1,0 +1,67 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.proto.admin.AccessStatus;
+import io.lattice.proto.admin.CloseClusterRequest;
+import io.lattice.proto.admin.DescribeAccessRequest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Implements `lattice cluster close`.
+@Command(
+        name = "close",
+        sortOptions = false,
+        description = {
+            "Name the administrators, and refuse the certificates that nobody lists.",
+            "Clients of the default tenant then need `lattice tenant set default --identity`.",
+            "Run it again to replace the administrators."
+        })
+final class ClusterCloseCommand extends AdminCommand {
+    @Option(
+            names = "--admin",
+            paramLabel = "IDENTITY",
+            split = ",",
+            required = true,
+            description =
+                    "A common name or subject alternative name. Your own certificate must be among them.")
+    private List<String> administrators = new ArrayList<>();
+
+    ClusterCloseCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        CloseClusterRequest request =
+                CloseClusterRequest.newBuilder().addAllAdministrators(administrators).build();
+        AccessStatus before =
+                cluster.admin(
+                        admin -> admin.describeAccess(DescribeAccessRequest.getDefaultInstance()));
+        AccessStatus access = cluster.admin(admin -> admin.closeCluster(request));
+        if (before.getState() == AccessStatus.State.OPEN) {
+            err().println(
+                            "lattice: warning: the default tenant's clients are locked out unless it lists them, which `lattice tenant set default --identity` does");
+        }
+        for (String former : before.getAdministratorsList()) {
+            if (!access.getAdministratorsList().contains(former)) {
+                err().printf(
+                                "lattice: warning: the former administrator %s %s%n",
+                                former,
+                                access.getConfiguredAdministratorsList().contains(former)
+                                        ? "is still in admin.identities"
+                                        : access.getRevokedList().contains(former)
+                                                ? "is revoked"
+                                                : "remains a tenant's client");
+            }
+        }
+        AccessWarnings.ofUnconfirmed(access, err());
+        say(
+                access,
+                "the cluster is closed, and its administrators are "
+                        + String.join(", ", access.getAdministratorsList()));
+    }
+}

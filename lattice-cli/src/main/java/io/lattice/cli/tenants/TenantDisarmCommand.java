@@ -1,0 +1,52 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.proto.etcdserverpb.AlarmMember;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
+import io.lattice.proto.etcdserverpb.AlarmResponse;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Implements `lattice tenant disarm`.
+@Command(name = "disarm", sortOptions = false, description = "End a tenant's alarm NOSPACE.")
+final class TenantDisarmCommand extends MaintenanceCommand {
+    @Option(
+            names = "--corrupt",
+            description = "End the alarm CORRUPT instead, once the damaged member is replaced.")
+    private boolean corrupt;
+
+    TenantDisarmCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient client, String tenant) throws IOException, InterruptedException {
+        AlarmType type = corrupt ? AlarmType.CORRUPT : AlarmType.NOSPACE;
+        AlarmResponse.Builder ended = AlarmResponse.newBuilder();
+        for (AlarmMember alarm :
+                client.maintenance(node -> node.alarm(AlarmRequest.getDefaultInstance()))
+                        .getAlarmsList()) {
+            if (alarm.getAlarm() == type) {
+                AlarmRequest request =
+                        AlarmRequest.newBuilder()
+                                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                                .setAlarm(type)
+                                .setMemberID(alarm.getMemberID())
+                                .build();
+                var _ = client.maintenance(node -> node.alarm(request));
+                ended.addAlarms(alarm);
+            }
+        }
+        print(
+                ended.build(),
+                out ->
+                        out.printf(
+                                "lattice: tenant %s %s alarm %s%n",
+                                tenant,
+                                ended.getAlarmsCount() == 0 ? "has no" : "no longer has the",
+                                type));
+    }
+}

@@ -1,0 +1,60 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.backup.restore.Importer;
+import io.lattice.cli.client.EtcdClient;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Implements `lattice tenant promote`.
+@Command(
+        name = "promote",
+        sortOptions = false,
+        description = {
+            "Let a standby serve clients. This cannot be taken back.",
+            "Stop the old cluster first: nothing keeps it from accepting writes."
+        })
+final class TenantPromoteCommand extends AdminCommand {
+
+    @Parameters(paramLabel = "TENANT", description = "The tenant that follows a backup.")
+    private String tenant = "";
+
+    @Option(
+            names = "--bump-revision",
+            paramLabel = "N",
+            defaultValue = "1000000000",
+            description =
+                    "Raise the revision by this much and compact the history, because clients may have seen revisions that the backup lacks (default: ${DEFAULT-VALUE}). 0 keeps both.")
+    private long bump;
+
+    TenantPromoteCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        if (bump < 0) {
+            throw misused("--bump-revision: found " + bump + "; allowed 0 or more");
+        }
+        Importer importer = new Importer(cluster, tenant);
+        importer.refresh();
+        boolean arriving = importer.isArriving();
+        importer.open(bump);
+        String dropped =
+                importer.droppedRevision() == 0
+                        ? ""
+                        : ". It lacks the changes of revision %d, of which only a part had arrived"
+                                .formatted(importer.droppedRevision());
+        say(
+                importer.state(),
+                "tenant %s %s, and is at revision %d; %s%s"
+                        .formatted(
+                                tenant,
+                                arriving ? "is promoted" : "was promoted before",
+                                importer.revision(),
+                                importer.describeService(),
+                                dropped));
+    }
+}

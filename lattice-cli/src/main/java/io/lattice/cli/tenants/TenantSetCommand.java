@@ -1,0 +1,65 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.proto.admin.TenantStatus;
+import io.lattice.proto.admin.UpdateTenantRequest;
+import io.lattice.server.placement.AccessChanges;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Implements `lattice tenant set`.
+@Command(
+        name = "set",
+        sortOptions = false,
+        description = {
+            "Change a tenant's settings while it runs.",
+            "--identity and --server-name replace the whole list. An identity that is taken off is revoked."
+        })
+final class TenantSetCommand extends AdminCommand {
+    @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
+    private String tenant = "";
+
+    @Mixin private TenantOptions options = new TenantOptions();
+
+    @Option(
+            names = "--reset",
+            paramLabel = "OPTION",
+            split = ",",
+            description = "Return a setting to its default, such as --reset stored-bytes.")
+    private List<String> reset = new ArrayList<>();
+
+    TenantSetCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        UpdateTenantRequest.Builder request =
+                UpdateTenantRequest.newBuilder().setName(tenant).setSettings(options.settings());
+        for (String option : reset) {
+            String path = TenantOptions.PATHS.get(option);
+            if (path == null) {
+                throw misused(
+                        "--reset: found \"%s\"; allowed %s"
+                                .formatted(
+                                        option, String.join(", ", TenantOptions.PATHS.keySet())));
+            }
+            request.addReset(path);
+        }
+        if (reset.isEmpty() && request.getSettings().getSerializedSize() == 0) {
+            throw misused("found no setting to change; allowed one or more");
+        }
+        TenantStatus status = cluster.admin(admin -> admin.updateTenant(request.build()));
+        if (AccessChanges.changesIdentities(request.build())) {
+            AccessWarnings.ofUnconfirmed(cluster, err());
+            AccessWarnings.ofOpenCluster(cluster, err());
+        }
+        print(status, out -> TenantText.show(status, out));
+    }
+}

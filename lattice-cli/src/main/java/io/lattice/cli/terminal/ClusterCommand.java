@@ -1,0 +1,80 @@
+package io.lattice.cli.terminal;
+
+import com.google.protobuf.Message;
+import io.lattice.cli.client.ClusterAddress;
+import io.lattice.cli.client.EtcdException;
+import io.lattice.gateway.wire.JsonText;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/// A command that calls Lattice's own services, and prints the result as text or as JSON.
+public abstract class ClusterCommand implements Callable<Integer> {
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--json", description = "Print the result as JSON.")
+    private boolean json;
+
+    @Mixin private ClusterConnection connection = new ClusterConnection();
+
+    protected ClusterCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    /// Does the command's work, and returns the exit status.
+    protected abstract int run() throws IOException, InterruptedException;
+
+    @Override
+    public final Integer call() throws IOException, InterruptedException {
+        try {
+            return run();
+        } catch (EtcdException e) {
+            throw e.explained();
+        }
+    }
+
+    /// Returns the address of the cluster; see [ClusterConnection#address].
+    protected final ClusterAddress address(@Nullable String tenant) {
+        return connection.address(environment, tenant);
+    }
+
+    /// Prints the result, as JSON or through `text`.
+    protected final void print(Message result, Consumer<PrintWriter> text) {
+        if (json) {
+            out().println(JsonText.of(result));
+        } else {
+            text.accept(out());
+        }
+    }
+
+    protected final boolean printsJson() {
+        return json;
+    }
+
+    /// Returns the width to which the output has to be fitted.
+    protected final int columns() {
+        return Terminals.columns(environment);
+    }
+
+    protected final PrintWriter out() {
+        return spec.commandLine().getOut();
+    }
+
+    protected final PrintWriter err() {
+        return spec.commandLine().getErr();
+    }
+
+    protected final ParameterException misused(String text) {
+        return new ParameterException(spec.commandLine(), text);
+    }
+}

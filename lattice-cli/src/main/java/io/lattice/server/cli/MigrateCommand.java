@@ -1,0 +1,132 @@
+package io.lattice.server.cli;
+
+import io.lattice.cli.client.ClusterAddress;
+import io.lattice.cli.migrate.Migration;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice migrate --from URL,… --to URL,…`, which copies the keys and leases of a live
+/// cluster into another cluster and keeps them synchronized. It runs until it is stopped or fails.
+/// With `--once` it exits when the target has caught up.
+@Command(
+        name = "migrate",
+        sortOptions = false,
+        description = {
+            "Copy the keys and leases of an etcd or Lattice that is in use into another cluster, and keep up with it.",
+            "To switch: stop what writes to the old cluster, wait until this command says that it is in step, end it, and give"
+                    + " the clients the new endpoints. With --once it ends by itself. Leases keep their ids, and last for their"
+                    + " TTL then.",
+            "It may be ended and run again at any time, but not once others write to the new cluster."
+        })
+final class MigrateCommand implements Callable<Integer> {
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--from",
+            paramLabel = "URL",
+            split = ",",
+            required = true,
+            description = "Endpoints of the old cluster.")
+    private List<String> from = new ArrayList<>();
+
+    @Option(names = "--from-cacert", paramLabel = "FILE", description = CA)
+    private @Nullable Path fromCa;
+
+    @Option(names = "--from-cert", paramLabel = "FILE", description = CERTIFICATE)
+    private @Nullable Path fromCertificate;
+
+    @Option(names = "--from-key", paramLabel = "FILE", description = KEY)
+    private @Nullable Path fromKey;
+
+    @Option(names = "--from-user", paramLabel = "NAME:PASSWORD", description = USER)
+    private @Nullable String fromUser;
+
+    @Option(
+            names = "--to",
+            paramLabel = "URL",
+            split = ",",
+            required = true,
+            description = "Endpoints of the new cluster.")
+    private List<String> to = new ArrayList<>();
+
+    @Option(names = "--to-cacert", paramLabel = "FILE", description = CA)
+    private @Nullable Path toCa;
+
+    @Option(names = "--to-cert", paramLabel = "FILE", description = CERTIFICATE)
+    private @Nullable Path toCertificate;
+
+    @Option(names = "--to-key", paramLabel = "FILE", description = KEY)
+    private @Nullable Path toKey;
+
+    @Option(names = "--to-user", paramLabel = "NAME:PASSWORD", description = USER)
+    private @Nullable String toUser;
+
+    @Option(
+            names = "--once",
+            description = "End when all is copied that was there when the keys had been compared.")
+    private boolean once;
+
+    @Option(
+            names = "--overwrite",
+            description =
+                    "Make the new cluster equal to the old one whatever it holds. What others have written there is lost.")
+    private boolean overwrite;
+
+    private static final String CA =
+            "With https endpoints: the CA that their certificates chain up to (default: the system's).";
+    private static final String CERTIFICATE = "With https endpoints: the client's certificate.";
+    private static final String KEY = "With https endpoints: the certificate's key.";
+    private static final String USER = "If the cluster has users: one that may do everything.";
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        ClusterAddress old = address("--from", from, fromCa, fromCertificate, fromKey, fromUser);
+        ClusterAddress fresh = address("--to", to, toCa, toCertificate, toKey, toUser);
+        Logging.errorsOnly();
+        try (Migration migration = new Migration(old, fresh, spec.commandLine().getOut())) {
+            migration.run(overwrite, once);
+        }
+        return Main.DONE;
+    }
+
+    private ClusterAddress address(
+            String name,
+            List<String> endpoints,
+            @Nullable Path ca,
+            @Nullable Path certificate,
+            @Nullable Path key,
+            @Nullable String user) {
+        if ((certificate == null) != (key == null)) {
+            throw misused("%s-cert and %s-key: both of them or none".formatted(name, name));
+        }
+        List<URI> urls =
+                endpoints.stream().map(endpoint -> CpConnection.url(spec, name, endpoint)).toList();
+        return new ClusterAddress(name, urls, ca, certificate, key, login(name, user), null);
+    }
+
+    private ClusterAddress.@Nullable Login login(String name, @Nullable String user) {
+        if (user == null) {
+            return null;
+        }
+        int colon = user.indexOf(':');
+        if (colon < 1) {
+            throw misused(
+                    "%s-user: found no name and password; allowed NAME:PASSWORD".formatted(name));
+        }
+        return new ClusterAddress.Login(user.substring(0, colon), user.substring(colon + 1));
+    }
+
+    private ParameterException misused(String text) {
+        return new ParameterException(spec.commandLine(), text);
+    }
+}

@@ -1,8 +1,0 @@
-/// Reads a backup: it chooses the objects for a revision or a time, builds a store from them, and
-/// sends that to a running cluster or a file. It also verifies backups and lets a standby follow one.
-///
-/// Only commands use this package, on one thread.
-@NullMarked
-package io.lattice.server.backup.restore;
-
-import org.jspecify.annotations.NullMarked;

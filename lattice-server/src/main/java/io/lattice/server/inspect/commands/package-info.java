@@ -1,5 +1,0 @@
-/// The commands `lattice status`, `du`, `top` and `history`.
-@NullMarked
-package io.lattice.server.inspect.commands;
-
-import org.jspecify.annotations.NullMarked;
