@@ -80,7 +80,7 @@
     <!-- Tests are over before the second compiler pays off. Full collections, which growing memory brings, hold up the nodes in a test
     process for longer than an election takes. -->
     <lattice.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xms1g -XX:+UseTransparentHugePages -XX:+PerfDisableSharedMem</lattice.test.flags>
-    <!-- Whether `make test` runs a module's tests together with the server's. -->
+    <!-- Whether `make test` runs a module's tests together with those of lattice-cli. -->
     <lattice.tests.joined>false</lattice.tests.joined>
   </properties>
 

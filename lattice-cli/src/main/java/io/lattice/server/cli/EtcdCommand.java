@@ -8,6 +8,7 @@ import io.lattice.server.etcdflags.OptionException;
 import io.lattice.server.node.JoinedCluster;
 import io.lattice.server.node.NewCluster;
 import io.lattice.server.node.StartupProbes;
+import io.lattice.server.observability.BuildVersion;
 import io.lattice.server.observability.LogForm;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -103,18 +104,17 @@ final class EtcdCommand {
     }
 
     /// Prints the version in etcd's format, which other programs parse.
-    private static void printVersion(PrintWriter out) throws IOException {
-        VersionCommand.Build build = VersionCommand.build();
+    private static void printVersion(PrintWriter out) {
         String processor =
                 switch (System.getProperty("os.arch")) {
                     case "aarch64" -> "arm64";
                     case String other -> other;
                 };
         out.printf("etcd Version: %s%n", VersionCommand.ETCD_API);
-        out.printf("Git SHA: %s%n", build.commit());
+        out.printf("Git SHA: %s%n", BuildVersion.commit());
         out.printf(
                 "Go Version: none, this is Lattice %s on Java %s%n",
-                build.version(), Runtime.version());
+                BuildVersion.lattice(), Runtime.version());
         out.printf(
                 "Go OS/Arch: %s/%s%n",
                 System.getProperty("os.name").toLowerCase(Locale.ROOT), processor);

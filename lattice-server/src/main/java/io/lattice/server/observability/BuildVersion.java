@@ -16,6 +16,11 @@ public final class BuildVersion {
         return property("version");
     }
 
+    /// Returns the Git commit from which the program was built, or `unknown`.
+    public static String commit() {
+        return property("commit");
+    }
+
     /// Returns the version of a library whose resources are found by it.
     public static String of(String library) {
         return property(library + ".version");
