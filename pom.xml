@@ -60,6 +60,8 @@
     <diffutils.version>4.18</diffutils.version>
     <jline.version>4.6.0</jline.version>
     <htm.version>3.1.1</htm.version>
+    <!-- Versions 10.26.5 to 10.28.1 have CVE-2026-22028, except the patches 10.26.10 and 10.27.3. -->
+    <preact.version>10.26.4</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.52.0</errorprone.version>
@@ -333,6 +335,11 @@
         <groupId>org.mvnpm</groupId>
         <artifactId>htm</artifactId>
         <version>${htm.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>preact</artifactId>
+        <version>${preact.version}</version>
       </dependency>
       <dependency>
         <groupId>org.webjars.npm</groupId>

@@ -37,8 +37,16 @@ final class ConsoleServer implements AutoCloseable {
     private static final int TOKEN_BYTES = 24;
     private static final int BODY_BYTES_MAX = 4 << 20;
     private static final String JSON = "application/json";
+
+    /// The hash of the import map in `index.html`, by which Preact's hooks find Preact. Browsers accept
+    /// such a map only inline.
+    private static final String IMPORT_MAP =
+            "'sha256-YYdE2w+YWCiSF8bSzxa0feH8yRzbSDnyVBoVtuKtdAs='";
+
     private static final String POLICY =
-            "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+            "default-src 'none'; script-src 'self' "
+                    + IMPORT_MAP
+                    + "; style-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     /// A tunnel may forward any port of these hosts to the console.
     private static final Pattern OWN_HOST =

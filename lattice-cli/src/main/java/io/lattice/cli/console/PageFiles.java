@@ -16,13 +16,22 @@ final class PageFiles {
 
     private static final String HTM =
             "/META-INF/resources/_static/htm/" + BuildVersion.of("htm") + "/";
+    private static final String PREACT =
+            "/META-INF/resources/webjars/preact/" + BuildVersion.of("preact") + "/";
     private static final String UPLOT =
             "/META-INF/resources/webjars/uplot/" + BuildVersion.of("uplot") + "/dist/";
     private static final Map<String, String> LIBRARIES =
             Map.of(
-                    "/vendor/preact.js", HTM + "preact/standalone.module.js",
-                    "/vendor/uplot.js", UPLOT + "uPlot.esm.js",
-                    "/vendor/uplot.css", UPLOT + "uPlot.min.css");
+                    "/vendor/htm.js",
+                    HTM + "dist/htm.module.js",
+                    "/vendor/preact.js",
+                    PREACT + "dist/preact.module.js",
+                    "/vendor/preact-hooks.js",
+                    PREACT + "hooks/dist/hooks.module.js",
+                    "/vendor/uplot.js",
+                    UPLOT + "uPlot.esm.js",
+                    "/vendor/uplot.css",
+                    UPLOT + "uPlot.min.css");
 
     record PageFile(String contentType, ByteString content) {}
 

@@ -11,7 +11,7 @@ import { Watchers } from "/pages/watchers.js";
 import { Icon } from "/parts/icon.js";
 import { Loaded } from "/parts/states.js";
 import { current, link } from "/route.js";
-import { html, render, useEffect, useRef, useState } from "/vendor/preact.js";
+import { html, render, useEffect, useRef, useState } from "/preact.js";
 
 const PAGES = [
   { name: "", title: "Overview", icon: "overview", View: Overview },

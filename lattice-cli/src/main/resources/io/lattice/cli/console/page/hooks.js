@@ -1,4 +1,4 @@
-import { useEffect, useState } from "/vendor/preact.js";
+import { useEffect, useState } from "/preact.js";
 
 /**
  * Loads something, and again when `inputs` change. With `every`, it also polls while the tab is visible.

@@ -7,7 +7,7 @@ import { Diff, Value } from "/keys/value.js";
 import { Card } from "/parts/frame.js";
 import { Empty, Failure, Loaded } from "/parts/states.js";
 import { link } from "/route.js";
-import { html, useState } from "/vendor/preact.js";
+import { html, useState } from "/preact.js";
 
 const FORMATS = { TEXT: "Text", JSON: "JSON", KUBERNETES: "Kubernetes", BINARY: "Binary", HIDDEN: "Secret" };
 

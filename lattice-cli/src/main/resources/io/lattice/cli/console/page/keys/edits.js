@@ -7,7 +7,7 @@ import { useAction, useLoad } from "/hooks.js";
 import { Value } from "/keys/value.js";
 import { Dialog } from "/parts/frame.js";
 import { Failure, Loaded, Notice } from "/parts/states.js";
-import { html, useState } from "/vendor/preact.js";
+import { html, useState } from "/preact.js";
 
 const UNKNOWN = "The connection broke, so the change may or may not have been made. It was not repeated.";
 

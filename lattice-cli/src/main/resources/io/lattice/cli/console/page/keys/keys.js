@@ -8,7 +8,7 @@ import { Tree } from "/keys/tree.js";
 import { Card, Filter, Page } from "/parts/frame.js";
 import { Empty, Failure, Notice } from "/parts/states.js";
 import { go, link } from "/route.js";
-import { html, useState } from "/vendor/preact.js";
+import { html, useState } from "/preact.js";
 
 function Folder({ name, onDelete }) {
   return html`

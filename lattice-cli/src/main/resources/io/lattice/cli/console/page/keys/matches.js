@@ -4,7 +4,7 @@ import { count } from "/format.js";
 import { useLoad } from "/hooks.js";
 import { Rows, rowOf } from "/keys/rows.js";
 import { Empty, Failure, Loading } from "/parts/states.js";
-import { html, useRef, useState } from "/vendor/preact.js";
+import { html, useRef, useState } from "/preact.js";
 
 const PAGE_ENTRIES = 200;
 

@@ -3,7 +3,7 @@
 import { fromWire, shown } from "/bytes.js";
 import { keyCount, size } from "/format.js";
 import { Icon } from "/parts/icon.js";
-import { html, useState } from "/vendor/preact.js";
+import { html, useState } from "/preact.js";
 
 /** Turns a TreeEntry into a row. */
 export function rowOf(entry, parent, level) {

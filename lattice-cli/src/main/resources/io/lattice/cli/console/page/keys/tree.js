@@ -3,7 +3,7 @@ import { foldersOf, toWire } from "/bytes.js";
 import { keyCount, number } from "/format.js";
 import { Rows, rowOf } from "/keys/rows.js";
 import { Empty, Failure, Loading } from "/parts/states.js";
-import { html, useEffect, useRef, useState } from "/vendor/preact.js";
+import { html, useEffect, useRef, useState } from "/preact.js";
 
 const PAGE_ENTRIES = 200;
 

@@ -1,6 +1,6 @@
 // Values only ever become text nodes. The server has escaped their control characters.
 
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 const COLOURED_CHARS_MAX = 50000;
 const DIFF_LINES_MAX = 500;

@@ -6,7 +6,7 @@ import { UndoDialog } from "/pages/undo.js";
 import { Card, Filter, KeyLink, Page } from "/parts/frame.js";
 import { Empty, Failure, Loaded } from "/parts/states.js";
 import { go } from "/route.js";
-import { html, useState } from "/vendor/preact.js";
+import { html, useState } from "/preact.js";
 
 const LIVE_ROWS_MAX = 200;
 const KINDS = { created: "good", updated: "accent", deleted: "bad" };

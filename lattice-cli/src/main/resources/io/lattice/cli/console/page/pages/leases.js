@@ -5,7 +5,7 @@ import { useLoad } from "/hooks.js";
 import { Bar, Card, KeyLink, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded } from "/parts/states.js";
 import { link } from "/route.js";
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 const PAGE_LEASES = 200;
 

@@ -4,7 +4,7 @@ import { useLoad } from "/hooks.js";
 import { Bar, Card, Figures, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded, Loading, Missing } from "/parts/states.js";
 import { link } from "/route.js";
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 const DIMENSIONS = ["Client", "Connection", "User", "Prefix", "Tenant", "Method"];
 const ROWS_MAX = 100;

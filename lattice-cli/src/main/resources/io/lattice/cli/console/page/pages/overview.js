@@ -5,7 +5,7 @@ import { Chart } from "/parts/chart.js";
 import { Card, Figures, Page, Table } from "/parts/frame.js";
 import { Icon } from "/parts/icon.js";
 import { Loaded } from "/parts/states.js";
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 const KEPT_SECONDS = 300;
 const GAP_SECONDS = 5;

@@ -6,7 +6,7 @@ import { Bar, Card, Figures, KeyLink, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded, Notice } from "/parts/states.js";
 import { Treemap } from "/parts/treemap.js";
 import { link } from "/route.js";
-import { html, useState } from "/vendor/preact.js";
+import { html, useState } from "/preact.js";
 
 const DEPTH = 2;
 const TILES_MAX = 60;

@@ -2,7 +2,7 @@ import { count, duration, number, size } from "/format.js";
 import { Bar, Card, Filter, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded, Notice } from "/parts/states.js";
 import { go } from "/route.js";
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 const ROWS_MAX = 200;
 const BACKUP_STATES = {

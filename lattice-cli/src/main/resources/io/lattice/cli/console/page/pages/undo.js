@@ -3,7 +3,7 @@ import { count, number, plural, sentence } from "/format.js";
 import { useAction, useLoad } from "/hooks.js";
 import { Dialog } from "/parts/frame.js";
 import { Failure, Loaded, Loading, Notice } from "/parts/states.js";
-import { html, useState } from "/vendor/preact.js";
+import { html, useState } from "/preact.js";
 
 function Part({ part }) {
   const examples = part.examples ?? [];

@@ -4,7 +4,7 @@ import { count, number, plural } from "/format.js";
 import { useLoad } from "/hooks.js";
 import { Card, Figures, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded, Missing } from "/parts/states.js";
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 const ROWS_MAX = 200;
 const BEHIND_REVISIONS_MIN = 100;

@@ -1,6 +1,6 @@
 import { count, moment, rate } from "/format.js";
 import { useWidth } from "/hooks.js";
-import { html, useEffect, useRef } from "/vendor/preact.js";
+import { html, useEffect, useRef } from "/preact.js";
 import uPlot from "/vendor/uplot.js";
 
 const HEIGHT = 170;

@@ -2,7 +2,7 @@
 
 import { fromText, shown, toText } from "/bytes.js";
 import { link } from "/route.js";
-import { html, useEffect, useRef, useState } from "/vendor/preact.js";
+import { html, useEffect, useRef, useState } from "/preact.js";
 
 function Command({ text }) {
   const [copied, setCopied] = useState("");

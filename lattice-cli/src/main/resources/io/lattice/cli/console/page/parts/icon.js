@@ -1,4 +1,4 @@
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 const PATHS = {
   overview: "M3 14a7.5 7.5 0 1 1 14 0M10 12l3-4.5",

@@ -2,7 +2,7 @@
 
 import { duration, sentence } from "/format.js";
 import { Icon } from "/parts/icon.js";
-import { html } from "/vendor/preact.js";
+import { html } from "/preact.js";
 
 export function Loading({ children = "Loading…" }) {
   return html`<p class="state" role="status"><span class="spinner" />${children}</p>`;

@@ -1,5 +1,5 @@
 import { useWidth } from "/hooks.js";
-import { html, useRef } from "/vendor/preact.js";
+import { html, useRef } from "/preact.js";
 
 const HEIGHT = 320;
 
