@@ -19,7 +19,7 @@ build: ## compile everything with all static analysis, and package the jars
 build-release: ## dist/lattice and dist/lattice-VERSION-linux-ARCH.tar.gz
 	@scripts/dist
 
-test: ## test every feature and one failover (as root; installs the packages that the tests need)
+test: ## test every feature and one failover (without root, it names the tests that it leaves out)
 	@scripts/test
 
 test-faults: ## run the long fault and comparison tests, a short robustness run and some fuzzing (as root)

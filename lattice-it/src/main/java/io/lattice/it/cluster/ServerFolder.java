@@ -33,7 +33,12 @@ public final class ServerFolder {
     /// Links the directory to the RAM disk. The target's name is fixed, so only the last run's logs
     /// remain.
     private static void linkToMemory(Path folder) throws IOException {
-        Path memory = MEMORY.resolve("lattice-it").resolve(Path.of("/").relativize(folder));
+        // A folder that root has created would not be writable for another user.
+        Path ofUser = MEMORY.resolve("lattice-it-" + System.getProperty("user.name"));
+        Path memory =
+                Files.isSymbolicLink(folder)
+                        ? Files.readSymbolicLink(folder)
+                        : ofUser.resolve(Path.of("/").relativize(folder));
         Files.createDirectories(memory);
         Files.createDirectories(folder.getParent());
         try {

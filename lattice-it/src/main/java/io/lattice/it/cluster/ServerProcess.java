@@ -114,7 +114,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private static void send(String signal, long pid) {
-        Command.run(Duration.ofSeconds(10), List.of("kill", "-" + signal, Long.toString(pid)))
+        // Not every machine has the program kill, but every shell has the command.
+        Command.run(Duration.ofSeconds(10), List.of("sh", "-c", "kill -" + signal + " " + pid))
                 .orThrow();
     }
 

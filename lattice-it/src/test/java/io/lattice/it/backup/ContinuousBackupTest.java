@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -330,6 +331,7 @@ class ContinuousBackupTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void etcdRestoresTheOutputAndAnUnzippedBase() throws IOException {
         Path folder = CLUSTERS.directory("output-backup");
         BackedUpNode node = start(CLUSTERS, "output", BackedUpNode.sections(folder, ""));

@@ -3,6 +3,7 @@ package io.lattice.it.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +37,7 @@ class FolderContractTest extends ObjectStoreContract {
     }
 
     @Test
+    @Tag(Needs.ROOT)
     void aFullFolderIsNamedAndKeepsNothingOfTheUpload() throws IOException {
         run("mount", "-t", "tmpfs", "-o", "size=1m", "none", directory.toString());
         try {
@@ -51,6 +54,7 @@ class FolderContractTest extends ObjectStoreContract {
     }
 
     @Test
+    @Tag(Needs.ROOT)
     void aReadOnlyFolderIsNamedAndCanBeRead() throws IOException {
         run("mount", "-t", "tmpfs", "none", directory.toString());
         try {

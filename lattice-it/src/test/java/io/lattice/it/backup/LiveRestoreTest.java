@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -52,6 +53,7 @@ class LiveRestoreTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void anEtcdSnapshotBecomesATenantWithItsRevisions() {
         TestCluster etcd = CLUSTERS.plain("etcd", new EtcdKind(false), 1);
         Etcdctl etcdctl = Etcdctl.of(etcd, 0);

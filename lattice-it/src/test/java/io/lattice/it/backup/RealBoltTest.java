@@ -2,6 +2,7 @@ package io.lattice.it.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Tools;
 import io.lattice.statemachine.bbolt.BoltWriter;
@@ -18,12 +19,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// bbolt itself opens what [BoltWriter] writes, checks it, and deletes all records in random order.
+@Tag(Needs.GO)
 class RealBoltTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final long SEED = Long.getLong("lattice.seed", 1);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
@@ -41,12 +42,14 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Data goes from an etcd to Lattice, back to an etcd, and to what one node can save of a lost cluster. The tests go on from each other.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag(Needs.GO)
 class SnapshotFilesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -39,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +99,7 @@ class UndoTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void keysThatChangedSinceTheRevisionOrSinceThePlanAreLeftAlone() throws IOException {
         for (String key : List.of("changed", "deleted", "early", "late", "removed")) {
             put("mixed/" + key, "old");
@@ -388,6 +391,7 @@ class UndoTest {
     }
 
     @Test
+    @Tag(Needs.UTIL_LINUX)
     void onlyAYesAtATerminalConfirms() {
         put("asked/a", "old");
         long mistake = delete("asked/");
@@ -424,6 +428,7 @@ class UndoTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void aUserOfOnePrefixCanUndoWithinSmallLimits() {
         String limits = "[limits]\ntxn_ops = 8\nrequest_bytes = 4096\n";
         TestCluster small = CLUSTERS.plain("small", new LatticeKind(limits), 1);

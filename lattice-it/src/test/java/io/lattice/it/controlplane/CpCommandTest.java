@@ -3,6 +3,7 @@ package io.lattice.it.controlplane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
@@ -19,11 +20,13 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `lattice cp` as an operator runs it, against a real etcd with mutual TLS.
+@Tag(Needs.GO)
 class CpCommandTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

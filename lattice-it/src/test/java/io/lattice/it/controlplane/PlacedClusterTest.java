@@ -15,6 +15,7 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
 import io.lattice.it.MemberList;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -46,10 +47,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Three nodes that have their places, tenants and policies from an etcd, which is stopped and comes back.
+@Tag(Needs.GO)
 class PlacedClusterTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

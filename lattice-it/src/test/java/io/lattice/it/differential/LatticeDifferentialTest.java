@@ -3,6 +3,7 @@ package io.lattice.it.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 ///
 /// One node and three nodes answer random requests, leases mixed with keys, and the requests of a Kubernetes API
 /// server.
+@Tag(Needs.GO)
 class LatticeDifferentialTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

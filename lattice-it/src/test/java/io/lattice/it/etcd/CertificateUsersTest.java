@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.Curl;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -16,10 +17,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Clients need certificates, but without `--client-cert-auth` these don't say who they are: JSON calls may log in, others have to.
+@Tag(Needs.CURL)
+@Tag(Needs.GO)
 class CertificateUsersTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -3,6 +3,7 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.MemberList;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.ServerFolder;
@@ -17,9 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Members that find each other by DNS SRV records, in a network that has a DNS server of its own: the programs ask only the system's.
+@Tag(Needs.GO)
+@Tag(Needs.ROOT)
 class DiscoveryTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final List<Integer> CLIENT_PORTS = List.of(2379, 3379);

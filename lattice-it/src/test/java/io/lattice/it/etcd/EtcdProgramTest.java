@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lattice.it.Curl;
 import io.lattice.it.EtcdVersions;
 import io.lattice.it.MemberList;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// `etcd` of the distribution and the real one, given the same options.
+@Tag(Needs.CURL)
+@Tag(Needs.GO)
 class EtcdProgramTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int MEMBERS = 3;

@@ -3,6 +3,7 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.MemberList;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -25,10 +26,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A cluster grows, shrinks and is backed up by the calls that etcd-operator 0.2 and a sidecar make, in their order, with the options and
 /// variables that the operator's pods have: on Lattice as on the real etcd.
+@Tag(Needs.GO)
 class OperatorCallsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int SIZE = 3;

@@ -2,6 +2,7 @@ package io.lattice.it.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -18,11 +19,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.util.Environment;
 
 /// A node that the real launcher starts works where only its data directory is writable.
+@Tag(Needs.CURL)
+@Tag(Needs.GO)
+@Tag(Needs.ROOT)
 class ReadOnlyMachineTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 

@@ -3,6 +3,7 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.MemberList;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -19,9 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A cluster that is lost is made anew of a snapshot, by the commands of etcd's instructions.
+@Tag(Needs.GO)
 class RecoveryTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final List<Integer> CLIENTS = List.of(Ports.free(), Ports.free());

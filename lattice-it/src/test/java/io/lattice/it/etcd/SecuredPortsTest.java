@@ -3,6 +3,7 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Ports;
@@ -18,11 +19,13 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What the ports of `bin/etcd` serve, refuse, log and count when they have a CA. The shared member
 /// is strict.
+@Tag(Needs.CURL)
 class SecuredPortsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -181,6 +184,7 @@ class SecuredPortsTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void theStreamOfAKilledClientCountsAsCancelled() {
         List<String> watch =
                 command(

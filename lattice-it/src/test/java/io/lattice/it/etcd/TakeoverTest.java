@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.Tools;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /// `bin/etcd` is started on the directories of a real etcd, and on those that etcdutl has restored.
+@Tag(Needs.GO)
+@Tag(Needs.CURL)
 class TakeoverTest {
     private static final String ROOT = "--user=root:secret";
 

@@ -3,6 +3,7 @@ package io.lattice.it.etcdctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -14,12 +15,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// `etcdctl lease` against each member of a three-node Lattice and against a real etcd: the same output but for ids, which
 /// the servers choose, up to a few seconds of the remaining time, and the order of a lease's keys, which etcd leaves to chance.
+@Tag(Needs.GO)
 class EtcdctlLeaseTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

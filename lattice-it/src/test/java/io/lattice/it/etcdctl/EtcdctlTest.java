@@ -6,6 +6,7 @@ import io.lattice.it.Clusters;
 import io.lattice.it.Curl;
 import io.lattice.it.EtcdVersions;
 import io.lattice.it.MemberList;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -23,6 +24,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// What a person types: the same commands to each member of a three-node Lattice with mutual TLS and to
 /// a real etcd, whose output has to be the same to the letter. The one etcd gets every command that any
 /// of the members gets, so that both stores go through the same revisions.
+@Tag(Needs.CURL)
+@Tag(Needs.GO)
 class EtcdctlTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

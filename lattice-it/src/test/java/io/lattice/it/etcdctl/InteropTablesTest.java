@@ -8,6 +8,7 @@ import io.lattice.it.Clusters;
 import io.lattice.it.EtcdVersions;
 import io.lattice.it.Http;
 import io.lattice.it.MemberList;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The tables of docs/interop.md. Each call and each command of etcdctl stands in them once. What they say is served answers as
 /// a real etcd; what they say isn't says so itself. So a row is switched on by moving its name to the other column.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag(Needs.GO)
 class InteropTablesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -20,6 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// A round of each fault on one three-node Lattice with mutual TLS; `-Dlattice.rounds=N` sets how many.
+/// [KilledLeaderTest] has the killed leader.
+@Tag("faults")
 class FailoverTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -53,15 +55,9 @@ class FailoverTest {
         return run(cluster, List.of(ClusterTenant.of(cluster, null)));
     }
 
-    @Test
-    void aKilledLeaderLosesNothing() {
-        nothingIsLostDoubledOrStale(Fault.KILL_LEADER);
-    }
-
     /// After a round that broke off, each fault has a cluster of its own.
     @ParameterizedTest
     @EnumSource(names = "KILL_LEADER", mode = EnumSource.Mode.EXCLUDE)
-    @Tag("faults")
     void nothingIsLostDoubledOrStale(Fault fault) {
         play(
                 standing.isBrokenOff()
@@ -72,7 +68,6 @@ class FailoverTest {
 
     /// With several groups the node that is cut off leads one and follows in others.
     @Test
-    @Tag("faults")
     void neitherIsAnythingInSeveralGroups() {
         TestNetwork network = NamespaceNetwork.create(GROUPS_NAMESPACES, 3);
         ControlPlane manifest =
@@ -99,13 +94,13 @@ class FailoverTest {
         play(run(cluster, tenants), Fault.PARTITION_LEADER);
     }
 
-    private static FailoverRun run(TestCluster cluster, List<ClusterTenant> tenants) {
+    static FailoverRun run(TestCluster cluster, List<ClusterTenant> tenants) {
         long seed = ThreadLocalRandom.current().nextLong(1L << 32);
         System.out.printf("seed %d%n", seed);
         return new FailoverRun(cluster, tenants, seed, System.out::println);
     }
 
-    private static void play(FailoverRun run, Fault fault) {
+    static void play(FailoverRun run, Fault fault) {
         FailoverRun.Result result = run.run(fault, ROUNDS);
 
         System.out.println(fault.title() + ": " + result.summary());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.lattice.it.Needs;
 import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -22,10 +23,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The deployment guide's commands as written: openssl's certificates, curl, etcdctl, and a rotation by renaming.
+@Tag(Needs.CURL)
+@Tag(Needs.GO)
 class GuideCommandsTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 

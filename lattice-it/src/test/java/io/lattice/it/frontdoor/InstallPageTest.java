@@ -3,6 +3,7 @@ package io.lattice.it.frontdoor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Launcher;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.NamespaceNetwork;
@@ -17,12 +18,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the commands of "Three nodes on three hosts" as `docs/install.md` has them. Each host is a set of namespaces with a name, an
 /// address and system folders of its own. The archive holds what was just compiled, and the unit's command stands in for systemd, which
 /// is the business of `scripts/try-systemd`.
+@Tag(Needs.GO)
+@Tag(Needs.ROOT)
 class InstallPageTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final int NAMESPACES = 91;

@@ -9,6 +9,7 @@ import com.google.gson.JsonPrimitive;
 import io.lattice.it.Clusters;
 import io.lattice.it.EtcdVersions;
 import io.lattice.it.Http;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -26,10 +27,12 @@ import java.util.List;
 import java.util.Set;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The same requests over HTTP to etcd and to Lattice get the same status and the same JSON.
+@Tag(Needs.GO)
 class JsonGatewayDifferentialTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -26,10 +27,12 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A member whose data was changed behind its back.
+@Tag(Needs.GO)
 class CorruptionTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

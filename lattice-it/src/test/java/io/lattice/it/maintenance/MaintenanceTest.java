@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -19,6 +20,7 @@ import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -69,6 +71,7 @@ class MaintenanceTest {
 
     /// etcdctl divides by the size.
     @Test
+    @Tag(Needs.GO)
     void statusOfATenantThatStoresNothingHasTheFieldsThatEtcdFills() {
         StatusResponse status = lattice.client(0).naming("unused").status();
 

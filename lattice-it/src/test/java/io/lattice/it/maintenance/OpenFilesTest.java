@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.FewFiles;
 import io.lattice.it.cluster.LatticeKind;
@@ -16,10 +17,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A node that may have few files open, and clients that leave connections open.
+@Tag(Needs.UTIL_LINUX)
 class OpenFilesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

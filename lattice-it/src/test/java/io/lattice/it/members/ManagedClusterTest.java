@@ -2,6 +2,7 @@ package io.lattice.it.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Does to processes what the Helm chart does to pods: all nodes have `initial_state = "managed"`
 /// and the same peers, and only `lattice resize` changes the members.
+@Tag(Needs.GO)
 class ManagedClusterTest {
     private final List<Integer> clientPorts = List.of(Ports.free(), Ports.free(), Ports.free());
     private final List<Integer> peerPorts = List.of(Ports.free(), Ports.free(), Ports.free());

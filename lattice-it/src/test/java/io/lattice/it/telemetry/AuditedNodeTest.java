@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.lattice.it.Clusters;
 import io.lattice.it.Curl;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -18,10 +19,13 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The audit log of a real node, after real clients with certificates.
+@Tag(Needs.CURL)
+@Tag(Needs.GO)
 class AuditedNodeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -77,6 +78,7 @@ class EtcdMetricsTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void leasesAreCounted() {
         String lease = etcdctl("lease", "grant", "600").split(" ", -1)[1];
         etcdctl("lease", "keep-alive", "--once", lease);
@@ -106,6 +108,7 @@ class EtcdMetricsTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void requestsAreMeasuredByTheNextScrape() {
         String url = single.clientUrl(0) + "/metrics";
         put(single, 0, 1, 1);
@@ -129,6 +132,7 @@ class EtcdMetricsTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void readsAndFailuresAreMeasured() {
         etcdctl("get", "absent");
         etcdctl("endpoint", "hashkv");
@@ -162,6 +166,7 @@ class EtcdMetricsTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void maintenanceIsCounted(@TempDir Path directory) {
         put(single, 0, 3, 1);
 

@@ -2,6 +2,7 @@ package io.lattice.it.telemetry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
@@ -9,10 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Prometheus' own checker reads the alert rules and the board's expressions.
+@Tag(Needs.PROMTOOL)
 class PromtoolTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
 

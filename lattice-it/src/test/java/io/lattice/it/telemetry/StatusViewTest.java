@@ -3,6 +3,7 @@ package io.lattice.it.telemetry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -11,11 +12,14 @@ import io.lattice.it.cluster.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The status view in a real browser: Chromium loads it from a node and says what stands on the page.
+@Tag(Needs.GO)
+@Tag(Needs.BROWSER)
 class StatusViewTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

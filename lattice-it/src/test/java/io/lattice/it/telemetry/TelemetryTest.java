@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -29,6 +30,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -205,6 +207,7 @@ class TelemetryTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void etcdsNamesHaveEtcdsTypesAndLabels() throws IOException {
         TestCluster etcd = CLUSTERS.plain("etcd", new EtcdKind(false), 3);
         work(etcd, 0);

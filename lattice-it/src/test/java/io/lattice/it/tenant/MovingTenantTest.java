@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.telemetry.Scrape;
@@ -46,6 +47,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -295,6 +297,7 @@ class MovingTenantTest {
     }
 
     @Test
+    @Tag(Needs.CURL)
     void aLongResponseIsRelayedInProtobufAndInJson() {
         grown.createTenant("large", "g2");
         for (int i = 0; i < 12; i++) {

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.Needs;
 import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.CombinedNodes;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -64,6 +66,7 @@ class SpaceQuotaTest {
                     .formatted(QUOTA_BYTES);
 
     @Test
+    @Tag(Needs.GO)
     void fullStoreAnswersLikeAFullEtcdUntilItIsEmptiedAndDisarmed() {
         TestCluster lattice = CLUSTERS.plain("lattice", new LatticeKind(TENANTS), 1);
         TestCluster etcd = CLUSTERS.plain("etcd", new EtcdKind(false).withQuota(QUOTA_BYTES), 1);
@@ -77,6 +80,7 @@ class SpaceQuotaTest {
     }
 
     @Test
+    @Tag(Needs.GO)
     void writesThatFitEtcdsQuotaFitTheSameQuota() {
         TestCluster lattice = CLUSTERS.plain("fitting", new LatticeKind(TENANTS), 1);
         TestCluster etcd = CLUSTERS.plain("fitted", new EtcdKind(false).withQuota(QUOTA_BYTES), 1);

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdminGrpc;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -147,6 +149,7 @@ class TenantCommandsTest {
     }
 
     @Test
+    @Tag(Needs.CURL)
     void theServiceTakesJson() {
         String url = grown.cluster().clientUrl(2) + "/v3/lattice/tenant/";
 
