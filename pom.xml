@@ -379,6 +379,8 @@
             <environmentVariables>
               <!-- Else RocksDB starts a shell in each process to find out which C library this machine has. -->
               <ROCKSDB_MUSL_LIBC>false</ROCKSDB_MUSL_LIBC>
+              <!-- Java takes the encoding of file names and arguments from the locale. The launcher sets the same one. -->
+              <LC_ALL>C.UTF-8</LC_ALL>
             </environmentVariables>
             <systemPropertyVariables>
               <!-- With a sign, as Maven would look for a value of the name alone, and find none. -->
