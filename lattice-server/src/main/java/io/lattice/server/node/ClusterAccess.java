@@ -30,6 +30,7 @@ import io.lattice.server.admin.TenantDirectory;
 import io.lattice.server.catalog.CatalogManifest;
 import io.lattice.server.catalog.IdentityExchange;
 import io.lattice.server.catalog.LifeKeeper;
+import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.OwnCatalog;
 import io.lattice.server.catalog.RememberedRevocations;
 import io.lattice.server.catalog.SeenIdentities;

@@ -7,6 +7,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
+import io.lattice.server.catalog.AgreedManifest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -47,6 +47,7 @@ import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.backup.shipping.ErasureMarker;
+import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.SeenIdentities;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.config.GrpcListener;

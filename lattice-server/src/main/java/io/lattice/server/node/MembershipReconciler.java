@@ -2,6 +2,7 @@ package io.lattice.server.node;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.server.catalog.AgreedManifest;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;

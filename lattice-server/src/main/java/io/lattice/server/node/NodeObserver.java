@@ -10,6 +10,7 @@ import io.lattice.raft.metrics.PeerLink;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.admin.ImportProgress;
+import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.EtcdLog;
 import io.lattice.server.observability.NodeSnapshot;

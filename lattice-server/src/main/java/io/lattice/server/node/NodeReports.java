@@ -23,6 +23,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.catalog.CatalogManifest;
+import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.BuildVersion;

@@ -16,6 +16,8 @@ import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftSettings;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.member.NodeSettings;
+import io.lattice.server.catalog.AgreedManifest;
+import io.lattice.server.catalog.MembersFile;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.backup.EtcdConversion;

@@ -10,6 +10,7 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.raft.TestNode;
+import io.lattice.server.catalog.MembersFile;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.nio.file.Files;

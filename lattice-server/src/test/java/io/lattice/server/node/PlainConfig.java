@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /// The configuration of a node alone, without TLS and telemetry.
-final class PlainConfig {
+public final class PlainConfig {
     private PlainConfig() {}
 
     /// @param directory where its data goes
-    static LatticeConfig of(Path directory, String nodeId, int raftPort, int clientPort)
+    public static LatticeConfig of(Path directory, String nodeId, int raftPort, int clientPort)
             throws ConfigException {
         return of(directory, nodeId, raftPort, clientPort, "");
     }

@@ -1,4 +1,4 @@
-package io.lattice.server.node;
+package io.lattice.server.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,6 +9,8 @@ import io.lattice.proto.command.ClusterMember;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.TestNode;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.node.LatticeNode;
+import io.lattice.server.node.PlainConfig;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.lattice.server.node;
+package io.lattice.server.catalog;
 
 import io.lattice.cp.agent.CpAgent;
 import io.lattice.cp.agent.RefusedManifest;
@@ -11,8 +11,6 @@ import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.security.SwappableTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
-import io.lattice.server.catalog.CatalogManifest;
-import io.lattice.server.catalog.ControlPlaneCatalog;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /// agreed on with the catalog in that group. Otherwise it comes from the control plane, a separate
 /// etcd or Lattice cluster. Opening then blocks until a manifest is available, either from the
 /// control plane or from the copy on this node's disk. An instance is opened and closed once.
-final class Manifests implements AutoCloseable {
+public final class Manifests implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Manifests.class);
     private static final Duration REMINDER = Duration.ofSeconds(10);
 
@@ -59,7 +57,7 @@ final class Manifests implements AutoCloseable {
     ///
     /// @param certificates watches the control plane's TLS files for changes after this call
     /// @throws IOException if the certificates cannot be used
-    static Manifests open(LatticeConfig config, TlsReloader certificates)
+    public static Manifests open(LatticeConfig config, TlsReloader certificates)
             throws IOException, InterruptedException {
         return switch (config.controlPlane().mode()) {
             case STANDALONE -> standalone(config);
@@ -96,7 +94,8 @@ final class Manifests implements AutoCloseable {
     }
 
     /// Adds the node's copy of the catalog to a manifest that has only the first group.
-    static CatalogManifest catalogOver(LatticeConfig config, Manifest first) throws IOException {
+    public static CatalogManifest catalogOver(LatticeConfig config, Manifest first)
+            throws IOException {
         return new CatalogManifest(
                 config.paths().dataDir(),
                 first,
@@ -149,12 +148,12 @@ final class Manifests implements AutoCloseable {
                                 : "the control plane has none");
     }
 
-    ManifestSource source() {
+    public ManifestSource source() {
         return source;
     }
 
     /// Registers the callback that receives every later manifest.
-    void follow(Consumer<Manifest> listener) {
+    public void follow(Consumer<Manifest> listener) {
         if (agent != null) {
             agent.follow(listener);
         }
@@ -164,38 +163,38 @@ final class Manifests implements AutoCloseable {
     }
 
     /// Returns the manifest that follows the cluster's own catalog, or null with a control plane.
-    @Nullable CatalogManifest catalog() {
+    public @Nullable CatalogManifest catalog() {
         return catalog;
     }
 
     /// Returns the documents in the control plane, or null if there is none.
-    @Nullable ControlPlaneCatalog controlPlane() {
+    public @Nullable ControlPlaneCatalog controlPlane() {
         return controlPlane;
     }
 
     /// Returns the control plane's confirmed documents, or null if there are none.
-    @Nullable ManifestDocuments confirmedDocuments() {
+    public @Nullable ManifestDocuments confirmedDocuments() {
         return agent == null ? null : agent.confirmedDocuments();
     }
 
     /// Reads the control plane soon. The future completes afterwards, or at once if there is none.
-    CompletableFuture<Void> refresh() {
+    public CompletableFuture<Void> refresh() {
         return agent == null ? CompletableFuture.completedFuture(null) : agent.refresh();
     }
 
     /// Returns the manifest whose members the cluster itself may change, or null with a control
     /// plane and on a node outside the first group.
-    @Nullable AgreedManifest agreed() {
+    public @Nullable AgreedManifest agreed() {
         return agreed;
     }
 
     /// Returns whether the last attempt to take up the control plane's manifest has failed.
-    boolean isUnconfirmed() {
+    public boolean isUnconfirmed() {
         return isRefusing() || (agent != null && agent.outage() != null);
     }
 
     /// Returns whether this node has rejected the control plane's current manifest.
-    boolean isRefusing() {
+    public boolean isRefusing() {
         return agent != null && agent.refused() != null;
     }
 

@@ -1,4 +1,4 @@
-package io.lattice.server.node;
+package io.lattice.server.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

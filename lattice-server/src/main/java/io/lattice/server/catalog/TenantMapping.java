@@ -1,4 +1,4 @@
-package io.lattice.server.node;
+package io.lattice.server.catalog;
 
 import io.lattice.cp.document.TenantDefaults;
 import io.lattice.cp.manifest.Manifest;
@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /// description of a cluster's tenants and Raft groups. Until the cluster's catalog is first
 /// changed, the settings are the whole manifest. After that, or with a control plane, they are only
 /// the defaults for its tenants.
-final class TenantMapping {
+public final class TenantMapping {
     private TenantMapping() {}
 
     /// Returns the configured defaults for settings that a tenant's manifest document omits.
@@ -25,7 +25,7 @@ final class TenantMapping {
     }
 
     /// Returns the manifest of a cluster without a control plane.
-    static StandaloneManifest standalone(LatticeConfig config) {
+    public static StandaloneManifest standalone(LatticeConfig config) {
         Map<String, StandaloneManifest.Entry> entries = new HashMap<>();
         config.tenants()
                 .tenants()

@@ -1,4 +1,4 @@
-package io.lattice.server.node;
+package io.lattice.server.catalog;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
@@ -25,11 +25,11 @@ import org.slf4j.LoggerFactory;
 /// standalone mode, that is, without a separate control plane cluster that stores the manifest. The
 /// manifest starts out as the one derived from the configuration. Once the membership has been
 /// changed at run time, the member list that the cluster agreed on through Raft replaces the
-/// configured one. [io.lattice.server.catalog.CatalogManifest] adds the catalog to it. The agreed
+/// configured one. [CatalogManifest] adds the catalog to it. The agreed
 /// list is saved in a [MembersFile] for the next start.
 ///
 /// Any thread may read the manifest. Only one thread updates it.
-final class AgreedManifest implements ManifestSource {
+public final class AgreedManifest implements ManifestSource {
     private static final Logger LOG = LoggerFactory.getLogger(AgreedManifest.class);
 
     private final String nodeId;
@@ -86,7 +86,8 @@ final class AgreedManifest implements ManifestSource {
     /// Returns the manifest with which this node forces a new cluster. It has the last recorded
     /// members, because the configuration may name fewer. This node is a voter in it, even if it
     /// was a learner or was removed.
-    static Manifest ofSurvivor(LatticeConfig config, Manifest configured) throws IOException {
+    public static Manifest ofSurvivor(LatticeConfig config, Manifest configured)
+            throws IOException {
         MembersFile.Known known = new MembersFile(config.paths().dataDir()).read().orElse(null);
         if (known == null || known.members().voters().stream().anyMatch(isOf(config))) {
             return known == null ? configured : with(configured, known.members());
@@ -105,7 +106,7 @@ final class AgreedManifest implements ManifestSource {
 
     /// Replaces the recorded members, if there are any, before the node starts a fresh Raft log.
     /// The recorded index is reset, so every entry of that log counts as more recent.
-    static void beginLog(Path dataDirectory, Manifest.Group members) throws IOException {
+    public static void beginLog(Path dataDirectory, Manifest.Group members) throws IOException {
         MembersFile file = new MembersFile(dataDirectory);
         if (file.read().isPresent()) {
             file.write(new MembersFile.Known(members, 0, false));
@@ -140,14 +141,14 @@ final class AgreedManifest implements ManifestSource {
     }
 
     /// Returns whether the members come from the replicated state rather than the configuration.
-    boolean isAgreed() {
+    public boolean isAgreed() {
         return agreed;
     }
 
     /// Updates the manifest from the group's current membership. After a power failure the
     /// replicated state may be older than the members file. Such a state is ignored until it has
     /// caught up.
-    void poll(GroupHandle raft) {
+    public void poll(GroupHandle raft) {
         poll(raft.agreement(), raft.members());
     }
 
@@ -171,7 +172,7 @@ final class AgreedManifest implements ManifestSource {
     }
 
     /// Records that this node's removal is complete, so that it refuses to start again.
-    void noteRemoved() {
+    public void noteRemoved() {
         if (!removed) {
             removed = true;
             write(Objects.requireNonNull(current.groups().get(StandaloneManifest.GROUP)));
@@ -191,7 +192,7 @@ final class AgreedManifest implements ManifestSource {
 
     /// Converts the agreed members to a manifest group. Omits members that were added but that no
     /// node has joined as yet, because they have no node id to identify them.
-    static Manifest.Group group(AgreedMembers members, List<GroupHandle.Member> present) {
+    public static Manifest.Group group(AgreedMembers members, List<GroupHandle.Member> present) {
         List<Manifest.Replica> voters = new ArrayList<>();
         List<Manifest.Replica> listeners = new ArrayList<>();
         for (ClusterMember member : members.all()) {

@@ -1,4 +1,4 @@
-package io.lattice.server.node;
+package io.lattice.server.catalog;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.raft.files.TextFiles;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 /// defines the members. The node uses the file to find its peers at startup. The authoritative
 /// member list is in the replicated state, which becomes readable only after the Raft group has
 /// been opened. Not thread-safe.
-record MembersFile(Path directory) {
+public record MembersFile(Path directory) {
     private static final String NAME = "MEMBERS";
 
     // These keys cannot be the id of a node, since they contain a space.
@@ -35,7 +35,7 @@ record MembersFile(Path directory) {
     ///     index is older than the file
     /// @param leaving whether this node is no longer among the members but may still be a Raft
     ///     voter
-    record Known(Manifest.Group members, long index, boolean leaving) {}
+    public record Known(Manifest.Group members, long index, boolean leaving) {}
 
     /// Returns the last written content, or empty if the membership has never changed.
     Optional<Known> read() throws IOException {
@@ -77,7 +77,7 @@ record MembersFile(Path directory) {
     }
 
     /// Replaces the content of the file.
-    void write(Known known) throws IOException {
+    public void write(Known known) throws IOException {
         Manifest.Group members = known.members();
         Properties content = new Properties();
         content.setProperty(INDEX, Long.toString(known.index()));
