@@ -99,6 +99,13 @@ class ArchitectureTest {
                     "UnaryMethods",
                     "UnaryResponse");
 
+    /// The classes that may repeat a task on an executor or a timer. Each handles the task's failures.
+    private static final Set<String> SCHEDULERS_OF_POLLS =
+            Set.of("KeyringReloader", "PeriodicTask", "TlsReloader");
+
+    private static final Set<String> REPEATING_METHODS =
+            Set.of("scheduleAtFixedRate", "scheduleWithFixedDelay");
+
     private static final Set<String> CLOCK_AND_ENVIRONMENT =
             Set.of("currentTimeMillis", "nanoTime", "getenv", "getProperty", "getProperties");
 
@@ -370,6 +377,21 @@ class ArchitectureTest {
                                                             "trySetAccessible",
                                                             "privateLookupIn")
                                                     .contains(call.getName())));
+
+    @ArchTest
+    static final ArchRule NO_POLL_IS_UNGUARDED =
+            noClasses()
+                    .that(
+                            describe(
+                                    "are not listed in SCHEDULERS_OF_POLLS",
+                                    (JavaClass type) ->
+                                            !SCHEDULERS_OF_POLLS.contains(outermostName(type))))
+                    .should()
+                    .accessTargetWhere(
+                            describe(
+                                    "repeats a task",
+                                    access -> REPEATING_METHODS.contains(access.getName())))
+                    .because("one exception would end the poll silently: use a PeriodicTask");
 
     private static boolean isClosedPartOfRaft(JavaClass type) {
         return !OPEN_PARTS_OF_RAFT.contains(outermostName(type));

@@ -1,10 +1,9 @@
 package io.lattice.gateway.kv;
 
 import io.lattice.gateway.rpc.ResponseMemory;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /// Tracks a node's chunked reads in flight and provides the memory budget for them. A chunked read
 /// produces its response incrementally, as the client reads it. Each one holds a view (a consistent
@@ -12,17 +11,15 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Thread-safe.
 public final class ActiveReads {
-    private static final long POLL_MS = 1_000;
+    /// The pause between two calls of [#poll].
+    public static final Duration POLL_PAUSE = Duration.ofSeconds(1);
 
     private final ResponseMemory memory;
     private final Set<ChunkedRead> open = ConcurrentHashMap.newKeySet();
 
     /// Creates an empty registry of reads.
-    ///
-    /// @param timer polls the reads and the memory budget once a second
-    public ActiveReads(ResponseMemory memory, ScheduledExecutorService timer) {
+    public ActiveReads(ResponseMemory memory) {
         this.memory = memory;
-        var _ = timer.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
     }
 
     /// Returns the memory budget, which is shared by all responses that clients read slowly.
@@ -48,7 +45,8 @@ public final class ActiveReads {
         return open.size();
     }
 
-    private void poll() {
+    /// Checks the reads and the memory budget for clients that have stopped reading.
+    public void poll() {
         memory.poll();
         open.forEach(ChunkedRead::poll);
     }

@@ -9,6 +9,7 @@ import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.server.catalog.AgreedManifest;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -67,6 +68,7 @@ final class HostedGroups {
     private final HostedGroup.NodeContext node;
     private final @Nullable AgreedManifest agreed;
     private final MembershipReconciler care;
+    private final PeriodicTask reconciliation;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final Map<String, HostedGroup> groups = new ConcurrentSkipListMap<>();
 
@@ -101,6 +103,12 @@ final class HostedGroups {
         this.node = node;
         this.agreed = agreed;
         this.care = new MembershipReconciler(node.manifests(), agreed, node.access()::isFresh);
+        this.reconciliation =
+                PeriodicTask.logged(
+                        changes,
+                        "the reconciliation of the groups' members",
+                        Duration.ofMillis(agreed == null ? TEND_MS : AGREED_MS),
+                        this::tend);
     }
 
     /// Returns a future that completes when this node has been removed from a cluster without a
@@ -314,8 +322,7 @@ final class HostedGroups {
 
     /// Starts the periodic reconciliation of the groups' members with the manifest.
     void start() {
-        long pause = agreed == null ? TEND_MS : AGREED_MS;
-        var _ = changes.scheduleWithFixedDelay(this::tend, pause, pause, TimeUnit.MILLISECONDS);
+        reconciliation.start();
     }
 
     /// Polls the agreed membership of a cluster without a control plane.
@@ -329,12 +336,8 @@ final class HostedGroups {
 
     /// Moves the membership of each group one step closer to the manifest.
     private void tend() {
-        try {
-            lookAtMembers();
-            groups.values().forEach(this::tend);
-        } catch (RuntimeException e) {
-            LOG.error("the members of the groups could not be reconciled", e);
-        }
+        lookAtMembers();
+        groups.values().forEach(this::tend);
     }
 
     private void tend(HostedGroup group) {
@@ -544,6 +547,7 @@ final class HostedGroups {
         synchronized (this) {
             closed = true;
         }
+        reconciliation.stop();
         changes.shutdownNow();
     }
 

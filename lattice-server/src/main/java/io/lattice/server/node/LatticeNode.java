@@ -6,7 +6,6 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.routing.RoutingTable;
 import io.lattice.gateway.admission.EpochCheck;
-import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.NodeIdentities;
@@ -41,7 +40,6 @@ import io.lattice.raft.ClusterLife;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.connections.OpenFiles;
-import io.lattice.raft.connections.Processors;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.peer.PeerTls;
@@ -64,14 +62,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -85,18 +76,8 @@ import org.slf4j.LoggerFactory;
 public final class LatticeNode {
     private static final Logger LOG = LoggerFactory.getLogger(LatticeNode.class);
 
-    /// The maximum number of reads that may wait for a thread. Further reads are rejected.
-    private static final int SCANS_WAITING_MAX = 10_000;
-
     /// The time allowed for transferring leadership to other nodes before this node stops.
     private static final Duration HAND_OVER_TIME = Duration.ofSeconds(3);
-
-    /// The number of threads that read the history for unsynced watchers.
-    private static final int WATCH_HISTORY_THREADS = 2;
-
-    /// The number of threads that run the periodic tasks of all groups, such as lease ticks and
-    /// measuring the tenants' storage. There are two because a measurement may flush a store.
-    private static final int LOOK_THREADS = 2;
 
     private final OpenFiles files = OpenFiles.ofProcess();
     private final ClusterLife life = new ClusterLife();
@@ -107,9 +88,7 @@ public final class LatticeNode {
     private final TenantRouter router;
     private final RaftHost raft;
     private final HostedGroups groups;
-    private final ExecutorService scans;
-    private final ScheduledExecutorService watchHistory;
-    private final ScheduledExecutorService scheduler;
+    private final NodeThreads threads;
     private final LiveTenants tenants;
     private final Pools pools;
     private final ActiveReads reads;
@@ -132,15 +111,6 @@ public final class LatticeNode {
             LatticeConfig config, ClientSockets sockets, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
         this.config = config;
-        int scanThreads = Math.max(2, Processors.usable());
-        this.scans =
-                new ThreadPoolExecutor(
-                        scanThreads,
-                        scanThreads,
-                        0,
-                        TimeUnit.SECONDS,
-                        new ArrayBlockingQueue<>(SCANS_WAITING_MAX),
-                        Thread.ofPlatform().name("lattice-scan-", 0).daemon().factory());
         PortTls clientTls = ClientPortMapping.tls(config, certificates);
         NodeTls peerTls = RaftMapping.tls(config.cluster(), certificates);
         if (peerTls != null && config.grpc().tlsRulesForPeers()) {
@@ -177,16 +147,10 @@ public final class LatticeNode {
                         backup == null ? ErasureMarker.NONE : backup.erasures());
         Manifest manifest = manifests.source().current();
         List<Placement> placements = Placement.toOpen(config, manifest);
-        this.watchHistory =
-                Executors.newScheduledThreadPool(
-                        WATCH_HISTORY_THREADS,
-                        Thread.ofPlatform().name("lattice-watch-", 0).daemon().factory());
-        this.scheduler =
-                Executors.newScheduledThreadPool(
-                        LOOK_THREADS,
-                        Thread.ofPlatform().name("lattice-looks-", 0).daemon().factory());
+        this.threads = new NodeThreads(config);
         this.pools = new Pools(config.limits().capacity());
-        this.reads = new ActiveReads(answers.apply(pools.of(Limit.RESPONSE_BYTES)), scheduler);
+        this.reads = new ActiveReads(answers.apply(pools.of(Limit.RESPONSE_BYTES)));
+        threads.repeat("the check of slow reads", ActiveReads.POLL_PAUSE, reads::poll);
         this.passwords = new Passwords(config.auth().bcryptCost(), pools.of(Limit.PASSWORD_HASHES));
         TenantPools tenantPools = new TenantPools(pools, tenants);
         this.raft =
@@ -199,9 +163,6 @@ public final class LatticeNode {
                                         config.limits().storeThreads()),
                         config.raft().snapshotThresholdEntries(),
                         ProcessHalt::halt);
-        FairExecutor fairScans = fair(scans, scanThreads, SCANS_WAITING_MAX);
-        // The limit on watch streams already bounds the number of queued history reads.
-        FairExecutor fairHistory = fair(watchHistory, WATCH_HISTORY_THREADS, Integer.MAX_VALUE);
         this.groups =
                 new HostedGroups(
                         raft,
@@ -210,13 +171,13 @@ public final class LatticeNode {
                                 manifests.source(),
                                 tenants,
                                 tenantPools,
-                                fairScans,
+                                threads.fairScans(),
                                 reads,
-                                watchHistory,
-                                fairHistory,
+                                threads.watchHistory(),
+                                threads.fairHistory(),
                                 access,
                                 passwords,
-                                scheduler,
+                                threads.scheduler(),
                                 ProcessHalt::halt),
                         manifests.agreed());
         access.offer(raft, groups);
@@ -245,8 +206,7 @@ public final class LatticeNode {
                     tenants.refresh();
                     tenantPools.divide();
                     if (changed.tenants().size() > 1) {
-                        fairScans.share();
-                        fairHistory.share();
+                        threads.share();
                     }
                     groups.follow(changed);
                 };
@@ -383,13 +343,6 @@ public final class LatticeNode {
                 .orElse(config);
     }
 
-    /// Returns an executor that schedules the threads fairly among tenants. With a control plane, or
-    /// once there are several tenants, no tenant may occupy all threads.
-    private FairExecutor fair(Executor threads, int count, int waitingMax) {
-        boolean alone = config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
-        return new FairExecutor(threads, count, alone ? count : count - 1, waitingMax);
-    }
-
     private Telemetry telemetry(HealthEndpoints endpoints, @Nullable PortTls clientTls)
             throws IOException {
         observer.start();
@@ -446,15 +399,9 @@ public final class LatticeNode {
         health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.SERVING);
         AuditLog audit = auditLog(admission);
         CallLimits limits = new CallLimits(admission, tenants, pools, reads.memory());
-        var _ =
-                scheduler.scheduleWithFixedDelay(
-                        () -> {
-                            limits.endDenied();
-                            relay.endDenied();
-                        },
-                        HostedGroup.ACCESS_POLL_MS,
-                        HostedGroup.ACCESS_POLL_MS,
-                        TimeUnit.MILLISECONDS);
+        Duration pause = Duration.ofMillis(HostedGroup.ACCESS_POLL_MS);
+        threads.repeat("the check of the clients' access", pause, limits::endDenied);
+        threads.repeat("the check of the relayed clients' access", pause, relay::endDenied);
         LoadMeter load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
         return ClientPort.start(
                 listeners,
@@ -542,9 +489,7 @@ public final class LatticeNode {
         } catch (IOException e) {
             LOG.error("the node did not stop cleanly", e);
         } finally {
-            scans.shutdownNow();
-            watchHistory.shutdownNow();
-            scheduler.shutdownNow();
+            threads.close();
             passwords.close();
             stopped.countDown();
         }

@@ -7,12 +7,16 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Runs a background task repeatedly on a scheduler, with a fixed pause before each run, from
 /// [#start] until [#stop]. If a run throws, the failure goes to a callback and later runs still
 /// take place. Stopping does not interrupt a run in progress, and a failure of that run is ignored.
 /// Thread-safe.
 final class PeriodicTask {
+    private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
+
     private final ScheduledExecutorService scheduler;
     private final Duration pause;
     private final Runnable poll;
@@ -32,6 +36,14 @@ final class PeriodicTask {
         this.pause = pause;
         this.poll = poll;
         this.onFailure = onFailure;
+    }
+
+    /// Returns a task whose failures are logged.
+    ///
+    /// @param name the subject of the log message
+    static PeriodicTask logged(
+            ScheduledExecutorService scheduler, String name, Duration pause, Runnable poll) {
+        return new PeriodicTask(scheduler, pause, poll, e -> LOG.error("{} failed", name, e));
     }
 
     void start() {
