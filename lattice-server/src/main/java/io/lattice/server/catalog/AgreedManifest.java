@@ -86,8 +86,7 @@ public final class AgreedManifest implements ManifestSource {
     /// Returns the manifest with which this node forces a new cluster. It has the last recorded
     /// members, because the configuration may name fewer. This node is a voter in it, even if it
     /// was a learner or was removed.
-    public static Manifest ofSurvivor(LatticeConfig config, Manifest configured)
-            throws IOException {
+    static Manifest ofSurvivor(LatticeConfig config, Manifest configured) throws IOException {
         MembersFile.Known known = new MembersFile(config.paths().dataDir()).read().orElse(null);
         if (known == null || known.members().voters().stream().anyMatch(isOf(config))) {
             return known == null ? configured : with(configured, known.members());

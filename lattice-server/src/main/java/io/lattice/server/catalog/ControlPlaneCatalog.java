@@ -1,7 +1,10 @@
 package io.lattice.server.catalog;
 
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.lattice.cp.agent.CpAgent;
+import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.client.ControlPlaneClient;
 import io.lattice.cp.client.ControlPlaneException;
 import io.lattice.cp.client.Reading;
@@ -10,14 +13,17 @@ import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.TenantDefaults;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.server.placement.CatalogStore;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.groups.GroupsService;
+import io.lattice.proto.peer.GroupsGrpc;
 import java.util.SortedSet;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
 /// Reads and writes the documents in the control plane, with the node's own credentials for it.
 /// Thread-safe.
-public final class ControlPlaneCatalog implements CatalogStore, AutoCloseable {
+final class ControlPlaneCatalog implements FollowedCatalog, AutoCloseable {
+    private final CpAgent agent;
     private final ControlPlaneClient client;
     private final TenantDefaults defaults;
 
@@ -25,9 +31,45 @@ public final class ControlPlaneCatalog implements CatalogStore, AutoCloseable {
     private final Lock lock = new ReentrantLock();
 
     /// Creates the catalog, which owns and closes the client.
-    public ControlPlaneCatalog(ControlPlaneClient client, TenantDefaults defaults) {
+    ControlPlaneCatalog(CpAgent agent, ControlPlaneClient client, TenantDefaults defaults) {
+        this.agent = agent;
         this.client = client;
         this.defaults = defaults;
+    }
+
+    @Override
+    public void addTo(GroupsService service) {
+        service.handle(
+                GroupsGrpc.getRebuildCatalogMethod(),
+                (_, _) -> {
+                    throw Status.FAILED_PRECONDITION
+                            .withDescription(
+                                    "lattice: found a control plane, whose manifest `lattice cp apply` changes; allowed a cluster with its own catalog")
+                            .asRuntimeException();
+                });
+    }
+
+    /// Does nothing, because the agent runs for as long as the manifests are open.
+    @Override
+    public void start() {}
+
+    @Override
+    public void stop() {}
+
+    @Override
+    public void refresh(Deadline deadline) throws InterruptedException {
+        Blocking.await(agent.refresh(), deadline);
+    }
+
+    @Override
+    public boolean isFresh() {
+        return agent.state() == CacheState.FRESH;
+    }
+
+    /// Returns true, because a control plane's manifest has its own limits of age.
+    @Override
+    public boolean isCurrent(boolean confirmed) {
+        return true;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.lattice.server.catalog;
 
 import io.grpc.CallOptions;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
@@ -18,7 +19,6 @@ import io.lattice.proto.peer.ReadCatalogRequest;
 import io.lattice.proto.peer.WriteCatalogRequest;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
-import io.lattice.server.placement.CatalogStore;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 /// that finds out by its own poll.
 ///
 /// Thread-safe. The poll runs on a virtual thread.
-public final class OwnCatalog implements CatalogStore, AutoCloseable {
+public final class OwnCatalog implements FollowedCatalog {
     private static final Logger LOG = LoggerFactory.getLogger(OwnCatalog.class);
     private static final String FIRST = StandaloneManifest.GROUP;
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -72,7 +72,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     /// Creates the catalog.
     ///
     /// @param firstGroup supplies this node's member of the first group, or null if it serves none
-    public OwnCatalog(
+    OwnCatalog(
             String nodeId,
             CatalogManifest manifest,
             LifeKeeper life,
@@ -86,7 +86,11 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
         this.firstGroup = firstGroup;
     }
 
-    /// Adds the handlers of the catalog's methods to the service.
+    CatalogManifest manifest() {
+        return manifest;
+    }
+
+    @Override
     public void addTo(GroupsService service) {
         CatalogKeyspace keyspace = new CatalogKeyspace(service, manifest, life);
         service.handle(GroupsGrpc.getReadCatalogMethod(), keyspace::read);
@@ -133,6 +137,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     /// node first asks the first group, because its copy may be from before a revocation.
     ///
     /// @throws IOException if this version cannot read the catalog
+    @Override
     public void start() throws IOException, InterruptedException {
         GroupHandle member = firstGroup.get();
         if (member != null) {
@@ -173,6 +178,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     ///
     /// @param confirmed whether the first group must also have confirmed the copy within two seconds,
     ///     unless it is disputed, which an administrator must be able to settle
+    @Override
     public boolean isCurrent(boolean confirmed) {
         GroupHandle member = firstGroup.get();
         boolean current =
@@ -279,8 +285,14 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     }
 
     /// Returns whether the first group has confirmed this node's copy within the last seconds.
+    @Override
     public boolean isFresh() {
         return System.nanoTime() - confirmedNanos < FRESH.toNanos();
+    }
+
+    @Override
+    public void refresh(Deadline deadline) throws InterruptedException {
+        var _ = read();
     }
 
     @Override
@@ -377,7 +389,7 @@ public final class OwnCatalog implements CatalogStore, AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void stop() {
         thread.interrupt();
     }
 }

@@ -80,11 +80,10 @@ public final class StaleCopies implements AutoCloseable {
     /// Reads which logs are compared.
     ///
     /// @throws IOException if the file is damaged
-    public StaleCopies(
-            Path dataDirectory, CatalogManifest manifests, OwnCatalog catalog, GroupClient groups)
+    public StaleCopies(Path dataDirectory, OwnCatalog catalog, GroupClient groups)
             throws IOException {
         this.file = new CheckedFile<>(dataDirectory.resolve("COMPARED"), ComparedLogs.parser());
-        this.manifests = manifests;
+        this.manifests = catalog.manifest();
         this.catalog = catalog;
         this.groups = groups;
         compared.putAll(

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /// description of a cluster's tenants and Raft groups. Until the cluster's catalog is first
 /// changed, the settings are the whole manifest. After that, or with a control plane, they are only
 /// the defaults for its tenants.
-public final class TenantMapping {
+final class TenantMapping {
     private TenantMapping() {}
 
     /// Returns the configured defaults for settings that a tenant's manifest document omits.
@@ -25,7 +25,7 @@ public final class TenantMapping {
     }
 
     /// Returns the manifest of a cluster without a control plane.
-    public static StandaloneManifest standalone(LatticeConfig config) {
+    static StandaloneManifest standalone(LatticeConfig config) {
         Map<String, StandaloneManifest.Entry> entries = new HashMap<>();
         config.tenants()
                 .tenants()

@@ -1,8 +1,6 @@
 package io.lattice.server.node;
 
 import io.grpc.Deadline;
-import io.grpc.Status;
-import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Client;
@@ -27,11 +25,12 @@ import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.BackupHandlers;
 import io.lattice.server.admin.TenantDirectory;
-import io.lattice.server.catalog.CatalogManifest;
+import io.lattice.server.catalog.FollowedCatalog;
 import io.lattice.server.catalog.IdentityExchange;
 import io.lattice.server.catalog.LifeKeeper;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.OwnCatalog;
+import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.catalog.RememberedRevocations;
 import io.lattice.server.catalog.SeenIdentities;
 import io.lattice.server.catalog.SeenNames;
@@ -77,7 +76,7 @@ final class ClusterAccess implements AutoCloseable {
     private final MemberChoice members;
     private final GroupsService service = new GroupsService(this::served);
     private final GroupClient client;
-    private final @Nullable OwnCatalog own;
+    private final FollowedCatalog followed;
     private final ClusterCatalog catalog;
     private final AdminParts parts;
     private final @Nullable StaleCopies staleCopies;
@@ -119,31 +118,27 @@ final class ClusterAccess implements AutoCloseable {
         this.seen = seen;
         this.seenNames = seenNames;
         this.exchange = new IdentityExchange(cluster.nodeId(), seen, seenNames, tenants, client);
-        CatalogManifest copy = manifests.catalog();
-        this.own =
-                copy == null
-                        ? null
-                        : new OwnCatalog(
-                                cluster.nodeId(),
-                                copy,
-                                lifeKeeper,
-                                client,
-                                () -> served(StandaloneManifest.GROUP));
+        this.followed =
+                manifests.connect(
+                        cluster.nodeId(),
+                        lifeKeeper,
+                        client,
+                        () -> served(StandaloneManifest.GROUP));
         this.catalog =
                 new ClusterCatalog(
-                        own != null ? own : Objects.requireNonNull(manifests.controlPlane()),
+                        followed,
                         client,
                         new AccessEdits(tenants, nodes, config.tenants().defaultTenant()),
                         seenNames);
         this.staleCopies =
-                copy == null || own == null
-                        ? null
-                        : new StaleCopies(config.paths().dataDir(), copy, own, client);
+                followed instanceof OwnCatalog own
+                        ? new StaleCopies(config.paths().dataDir(), own, client)
+                        : null;
         TenantDirectory directory =
                 new TenantDirectory(
                         tenants,
                         this::served,
-                        () -> copy != null && copy.hasCatalog(),
+                        () -> manifests instanceof OwnManifests own && own.source().hasCatalog(),
                         (group, data) -> withholds(group, data) || awaitsRebuild(data));
         this.parts =
                 AdminParts.of(
@@ -158,18 +153,7 @@ final class ClusterAccess implements AutoCloseable {
                         erasures,
                         config.tenants().defaultTenant());
         GroupHandlers.addTo(service, this::isUncompared);
-        if (own != null) {
-            own.addTo(service);
-        } else {
-            service.handle(
-                    GroupsGrpc.getRebuildCatalogMethod(),
-                    (_, _) -> {
-                        throw Status.FAILED_PRECONDITION
-                                .withDescription(
-                                        "lattice: found a control plane, whose manifest `lattice cp apply` changes; allowed a cluster with its own catalog")
-                                .asRuntimeException();
-                    });
-        }
+        followed.addTo(service);
         this.revocations = new RememberedRevocations(manifests.source(), tenants, parts.access());
         this.introductions =
                 new NodeIntroductions(
@@ -180,7 +164,7 @@ final class ClusterAccess implements AutoCloseable {
                 GroupsGrpc.getGreetMethod(),
                 (request, deadline) ->
                         greet(request.toBuilder().clearRemembered().build(), deadline));
-        if (own != null && !cluster.join().isEmpty()) {
+        if (followed instanceof OwnCatalog own && !cluster.join().isEmpty()) {
             own.awaitListed(cluster.raftAddress().toString());
             tenants.refresh();
         }
@@ -192,10 +176,8 @@ final class ClusterAccess implements AutoCloseable {
     }
 
     private NodeState greet(GreetRequest request, Deadline deadline) throws InterruptedException {
-        if (request.getRefresh() && own != null) {
-            var _ = own.read();
-        } else if (request.getRefresh()) {
-            Blocking.await(manifests.refresh(), deadline);
+        if (request.getRefresh()) {
+            followed.refresh(deadline);
         }
         String nodeId = config.cluster().nodeId();
         long hosted =
@@ -246,8 +228,9 @@ final class ClusterAccess implements AutoCloseable {
     /// Returns whether a tenant's backup must not begin yet. Under a superseded catalog, its timeline could make a
     /// former owner's data, or a catalog without the latest revocations, the newest.
     private boolean awaitsRebuild(Keyspace data) {
-        CatalogManifest copy = manifests.catalog();
-        return copy != null && data.backup().getTimeline().isEmpty() && copy.isSuperseded();
+        return manifests instanceof OwnManifests own
+                && data.backup().getTimeline().isEmpty()
+                && own.source().isSuperseded();
     }
 
     /// Returns the groups whose silence keeps this node from serving a group.
@@ -270,7 +253,7 @@ final class ClusterAccess implements AutoCloseable {
     /// addresses themselves, so only a copy of their directories has to wait.
     void awaitOwnPlace() throws IOException, InterruptedException {
         if (manifests.agreed() == null) {
-            copyGuard.awaitOwnAddress(() -> own != null && own.tryRead());
+            copyGuard.awaitOwnAddress(() -> followed instanceof OwnCatalog own && own.tryRead());
         } else {
             copyGuard.awaitNoOriginal();
         }
@@ -298,10 +281,8 @@ final class ClusterAccess implements AutoCloseable {
     ///
     /// @throws IOException if this version cannot read the catalog
     void start() throws IOException, InterruptedException {
-        if (own != null) {
-            own.start();
-            tenants.refresh();
-        }
+        followed.start();
+        tenants.refresh();
         if (staleCopies != null) {
             staleCopies.start();
         }
@@ -338,15 +319,13 @@ final class ClusterAccess implements AutoCloseable {
 
     /// Returns whether the manifest was confirmed recently enough to take members out of a group.
     boolean isFresh() {
-        return own != null ? own.isFresh() : manifests.source().state() == CacheState.FRESH;
+        return followed.isFresh();
     }
 
-    /// Returns whether this node's copy of the catalog is recent enough to decide on a call. A control
-    /// plane's manifest has its own limits of age.
+    /// Returns whether this node's copy of the catalog is recent enough to decide on a call.
     boolean isDecidable(Admitted call) {
-        return own == null
-                || call.client().kind() == Client.Kind.INSECURE
-                || own.isCurrent(call.administersUnlisted(tenants.get()));
+        return call.client().kind() == Client.Kind.INSECURE
+                || followed.isCurrent(call.administersUnlisted(tenants.get()));
     }
 
     MemberChoice members() {
@@ -377,9 +356,7 @@ final class ClusterAccess implements AutoCloseable {
         exchange.close();
         introductions.close();
         revocations.close();
-        if (own != null) {
-            own.close();
-        }
+        followed.stop();
         channels.close();
     }
 }

@@ -6,7 +6,7 @@ import io.lattice.raft.ForcedCluster;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.server.catalog.AgreedManifest;
 import io.lattice.server.catalog.Manifests;
-import io.lattice.server.catalog.TenantMapping;
+import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.util.List;
@@ -28,7 +28,9 @@ public final class NewCluster {
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
         try (TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL)) {
             Manifest manifest =
-                    standalone ? ofSurvivor(config) : ofControlPlane(config, certificates);
+                    standalone
+                            ? OwnManifests.ofSurvivor(config)
+                            : ofControlPlane(config, certificates);
             List<Placement> placements = Placement.atLeastOne(config, manifest);
             ForcedCluster.make(
                     RaftMapping.settings(
@@ -49,14 +51,6 @@ public final class NewCluster {
         } catch (DirectoryException e) {
             throw new IOException(e.getMessage(), e);
         }
-    }
-
-    private static Manifest ofSurvivor(LatticeConfig config) throws IOException {
-        Manifest first = TenantMapping.standalone(config).current();
-        if (config.cluster().join().isEmpty()) {
-            first = AgreedManifest.ofSurvivor(config, first);
-        }
-        return Manifests.catalogOver(config, first).current();
     }
 
     private static Manifest ofControlPlane(LatticeConfig config, TlsReloader certificates)

@@ -22,8 +22,8 @@ import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.HostedTenant;
-import io.lattice.server.catalog.CatalogManifest;
 import io.lattice.server.catalog.Manifests;
+import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.BuildVersion;
@@ -123,9 +123,8 @@ final class NodeReports implements NodeViews.Source {
         if (config.admin().allowedLevel() < FeatureLevel.own()) {
             report.setHeldLevel(config.admin().allowedLevel());
         }
-        CatalogManifest catalog = manifests.catalog();
-        if (catalog != null) {
-            report.addAllCatalogRivals(catalog.rivalNodes());
+        if (manifests instanceof OwnManifests own) {
+            report.addAllCatalogRivals(own.source().rivalNodes());
         }
         if (viewer.isAdministrator()) {
             report.setOpenToUnlisted(isOpenToUnlisted());
