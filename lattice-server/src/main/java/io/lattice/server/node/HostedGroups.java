@@ -65,7 +65,7 @@ final class HostedGroups {
     private static final long PATIENCE_SECONDS = 10;
 
     private final RaftHost host;
-    private final HostedGroup.NodeContext node;
+    private final NodeContext node;
     private final @Nullable AgreedManifest agreed;
     private final MembershipReconciler care;
     private final PeriodicTask reconciliation;
@@ -98,7 +98,7 @@ final class HostedGroups {
     ///
     /// @param agreed the manifest with the members that the cluster agreed on; null with a control
     ///     plane, and on a node outside the first group
-    HostedGroups(RaftHost host, HostedGroup.NodeContext node, @Nullable AgreedManifest agreed) {
+    HostedGroups(RaftHost host, NodeContext node, @Nullable AgreedManifest agreed) {
         this.host = host;
         this.node = node;
         this.agreed = agreed;
@@ -454,9 +454,7 @@ final class HostedGroups {
     private void beginLeaving(HostedGroup group, String reason) {
         if (leaving.add(group.name())) {
             LOG.info("leaving group {}: {}", group.name(), reason);
-            group.stopPublishing();
-            group.stopWatches();
-            group.stopWaiting();
+            group.stopServing();
         }
     }
 
@@ -528,7 +526,7 @@ final class HostedGroups {
     /// Returns the services of a group, or null if this node does not serve the group.
     @Nullable GroupServices methods(String group) {
         HostedGroup here = served(group);
-        return here == null ? null : here.methods();
+        return here == null ? null : here.api().methods();
     }
 
     /// Returns this node's member of a group, or null if this node does not serve the group.
@@ -553,12 +551,12 @@ final class HostedGroups {
 
     /// Ends the watch streams.
     void stopWatches() {
-        groups.values().forEach(HostedGroup::stopWatches);
+        groups.values().forEach(group -> group.api().stopWatches());
     }
 
     /// Ends the calls that would otherwise keep waiting. Called once no more calls are accepted.
     void stopWaiting() {
-        groups.values().forEach(HostedGroup::stopWaiting);
+        groups.values().forEach(group -> group.api().stopWaiting());
     }
 
     /// Stops the background tasks of all groups.

@@ -166,19 +166,15 @@ public final class LatticeNode {
         this.groups =
                 new HostedGroups(
                         raft,
-                        new HostedGroup.NodeContext(
+                        new NodeContext(
                                 config,
                                 manifests.source(),
                                 tenants,
-                                tenantPools,
-                                threads.fairScans(),
-                                reads,
-                                threads.watchHistory(),
-                                threads.fairHistory(),
                                 access,
-                                passwords,
-                                threads.scheduler(),
-                                ProcessHalt::halt),
+                                threads,
+                                tenantPools,
+                                reads,
+                                passwords),
                         manifests.agreed());
         access.offer(raft, groups);
         PeerPages.offer(raft, groups, config);
@@ -399,7 +395,7 @@ public final class LatticeNode {
         health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.SERVING);
         AuditLog audit = auditLog(admission);
         CallLimits limits = new CallLimits(admission, tenants, pools, reads.memory());
-        Duration pause = Duration.ofMillis(HostedGroup.ACCESS_POLL_MS);
+        Duration pause = NodeContext.ACCESS_POLL_PAUSE;
         threads.repeat("the check of the clients' access", pause, limits::endDenied);
         threads.repeat("the check of the relayed clients' access", pause, relay::endDenied);
         LoadMeter load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);

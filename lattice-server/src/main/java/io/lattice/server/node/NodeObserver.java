@@ -344,7 +344,7 @@ final class NodeObserver implements AutoCloseable {
             countedBytes += stored.counted().bytes();
             countedInUseBytes += stored.counted().inUseBytes();
             leases += stored.leases();
-            watchStreams += group.watches().activeStreams();
+            watchStreams += group.api().watches().activeStreams();
             watchers = watchers.plus(group.raft().watches().census());
         }
 

@@ -94,7 +94,7 @@ final class NodeReports implements NodeViews.Source {
             if (group.name().equals(tenant.group())) {
                 response =
                         Blocking.await(
-                                group.watches().describe(tenant.keyspace(), request),
+                                group.api().watches().describe(tenant.keyspace(), request),
                                 Blocking.deadline(LOCAL_TIMEOUT));
             }
         }

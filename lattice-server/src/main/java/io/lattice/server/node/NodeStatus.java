@@ -124,7 +124,8 @@ final class NodeStatus implements NodeHealth {
             next.accept(readStore(group));
             return;
         }
-        group.gate()
+        group.api()
+                .gate()
                 .await(
                         () -> next.accept(readStore(group)),
                         refusal -> next.accept(refusal.getStatus().getDescription()));
@@ -157,12 +158,13 @@ final class NodeStatus implements NodeHealth {
 
     @Override
     public boolean learns() {
-        return !joins.isEmpty() || groups.served().stream().anyMatch(HostedGroup::learns);
+        return !joins.isEmpty() || groups.served().stream().anyMatch(group -> group.api().learns());
     }
 
     @Override
     public boolean isCorrupt() {
-        return ofDefaultTenant((group, tenant) -> group.isCorrupt(tenant.keyspace())).orElse(false);
+        return ofDefaultTenant((group, tenant) -> group.api().isCorrupt(tenant.keyspace()))
+                .orElse(false);
     }
 
     @Override

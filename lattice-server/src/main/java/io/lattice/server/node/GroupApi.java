@@ -1,0 +1,269 @@
+package io.lattice.server.node;
+
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.lattice.gateway.admission.FairExecutor;
+import io.lattice.gateway.admission.Limit;
+import io.lattice.gateway.admission.Pools;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.auth.Authentication;
+import io.lattice.gateway.inspect.InspectService;
+import io.lattice.gateway.inspect.NodeViews;
+import io.lattice.gateway.kv.KvService;
+import io.lattice.gateway.lease.LeaseService;
+import io.lattice.gateway.lock.ElectionService;
+import io.lattice.gateway.lock.LockService;
+import io.lattice.gateway.lock.SessionLease;
+import io.lattice.gateway.lock.WaitingCalls;
+import io.lattice.gateway.maintenance.ClusterService;
+import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.gateway.maintenance.SpaceGate;
+import io.lattice.gateway.maintenance.SpaceKeeper;
+import io.lattice.gateway.routing.GroupServices;
+import io.lattice.gateway.routing.TenantFence;
+import io.lattice.gateway.rpc.ArrivingTenants;
+import io.lattice.gateway.rpc.ClientApiVersion;
+import io.lattice.gateway.rpc.CorruptMember;
+import io.lattice.gateway.rpc.Headers;
+import io.lattice.gateway.rpc.LearnerCalls;
+import io.lattice.gateway.rpc.LinearizableGate;
+import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.gateway.rpc.RequireLeader;
+import io.lattice.gateway.rpc.ResponseMemory;
+import io.lattice.gateway.rpc.WritePacer;
+import io.lattice.gateway.watch.WatchContext;
+import io.lattice.gateway.watch.WatchService;
+import io.lattice.raft.GroupHandle;
+import io.lattice.server.admin.AdminService;
+import io.lattice.server.config.LatticeConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/// The gRPC services of one Raft group on this node, with their interceptors and the polls that end
+/// their streams. Thread-safe. An instance is started and stopped once.
+final class GroupApi {
+    private static final int WATCHERS_PER_STREAM_MAX = 100_000;
+
+    private final NodeContext node;
+    private final GroupHandle raft;
+    private final Headers headers;
+    private final boolean agreed;
+    private final LinearizableGate gate;
+    private final CorruptMember corruptMember;
+    private final RequireLeader requireLeader;
+    private final LeaseService leases;
+    private final KvService keys;
+    private final WaitingCalls waiting;
+    private final WatchService watches;
+    private final Authentication authentication;
+    private final List<PeriodicTask> polls;
+    private final GroupServices methods;
+
+    GroupApi(
+            NodeContext node,
+            String name,
+            GroupHandle raft,
+            Headers headers,
+            TenantFence fence,
+            SpaceKeeper space) {
+        RequestLimits limits = node.limits(name);
+        FairExecutor scans = node.threads().fairScans();
+        ResponseMemory memory = node.reads().memory();
+        Pools pools = node.pools();
+        WritePacer writes = new WritePacer(raft, limits, scans);
+        this.node = node;
+        this.raft = raft;
+        this.headers = headers;
+        this.agreed = Placement.isAgreed(node.config(), name);
+        this.gate = new LinearizableGate(node.manifests(), raft.readIndex(), limits.timeout());
+        this.corruptMember = new CorruptMember(raft, headers);
+        this.requireLeader = new RequireLeader(() -> raft.view().leader() != null);
+        this.leases =
+                new LeaseService(
+                        raft, headers, limits, writes, scans, gate, memory.bytesMax(), pools);
+        this.keys = new KvService(raft, headers, limits, writes, scans, node.reads(), gate);
+        this.waiting = new WaitingCalls(raft, headers, keys, leases, pools.of(Limit.WAITERS));
+        this.watches =
+                new WatchService(
+                        raft,
+                        headers,
+                        gate,
+                        this::watchLimits,
+                        node.threads().fairHistory(),
+                        memory,
+                        pools.of(Limit.WATCHERS));
+        this.authentication =
+                new Authentication(
+                        raft,
+                        headers,
+                        gate,
+                        limits,
+                        writes,
+                        authSettings(),
+                        node.passwords(),
+                        pools);
+        this.polls = polls();
+        this.methods = GroupServices.of(interceptedServices(fence, space), this::leader);
+    }
+
+    /// Returns all services behind their interceptors, which are listed in calling order.
+    private List<ServerServiceDefinition> interceptedServices(
+            TenantFence fence, SpaceKeeper space) {
+        List<ServerInterceptor> beforeAll =
+                List.of(
+                        new LearnerCalls(this::learns),
+                        new ClientApiVersion(),
+                        requireLeader,
+                        authentication.gate(),
+                        fence);
+        List<ServerInterceptor> beforeData =
+                List.of(new ArrivingTenants(raft), corruptMember, new SpaceGate(space));
+        return Stream.concat(dataServices().map(behind(beforeData)), clusterServices(space))
+                .map(behind(beforeAll))
+                .toList();
+    }
+
+    private static UnaryOperator<ServerServiceDefinition> behind(
+            List<ServerInterceptor> interceptors) {
+        return service -> ServerInterceptors.interceptForward(service, interceptors);
+    }
+
+    /// Returns the services that read or write a tenant's keys and leases.
+    private Stream<ServerServiceDefinition> dataServices() {
+        return Stream.of(
+                keys.bindService(),
+                leases.bindService(),
+                watches.bindService(),
+                new InspectService(raft, gate, node.threads().fairScans()).bindService(),
+                ServerInterceptors.intercept(new LockService(waiting), new SessionLease()),
+                ServerInterceptors.intercept(new ElectionService(waiting), new SessionLease()));
+    }
+
+    /// Returns the services that also respond while a tenant is arriving, corrupt or full.
+    private Stream<ServerServiceDefinition> clusterServices(SpaceKeeper space) {
+        FairExecutor scans = node.threads().fairScans();
+        MaintenanceService maintenance =
+                new MaintenanceService(
+                        raft,
+                        headers,
+                        space,
+                        scans,
+                        gate,
+                        node.reads().memory(),
+                        node.pools().of(Limit.SNAPSHOTS),
+                        node.tenants());
+        ClusterService cluster =
+                new ClusterService(
+                        raft,
+                        headers,
+                        gate,
+                        node.manifests(),
+                        agreed,
+                        node.config().admin().strictReconfigCheck(),
+                        node.config().limits().requestTimeout(),
+                        node.threads().scheduler());
+        return Stream.of(
+                maintenance.bindService(),
+                cluster.bindService(),
+                authentication.service().bindService(),
+                NodeViews.authorization(),
+                new AdminService(raft, gate, scans, node.access().adminParts()).bindService());
+    }
+
+    private List<PeriodicTask> polls() {
+        return List.of(
+                node.logged(
+                        "the check of the alarm CORRUPT",
+                        CorruptMember.POLL_PAUSE,
+                        corruptMember::poll),
+                node.logged(
+                        "the check of the users' access",
+                        NodeContext.ACCESS_POLL_PAUSE,
+                        authentication::endDenied),
+                PeriodicTask.logged(
+                        node.threads().watchHistory(),
+                        "the check for a leader",
+                        node.config().raft().electionTimeoutMax(),
+                        requireLeader::poll));
+    }
+
+    private Authentication.Settings authSettings() {
+        LatticeConfig config = node.config();
+        return new Authentication.Settings(
+                config.auth().tokenTtl(),
+                config.auth().certificateUsers(),
+                config.auth().jwt(),
+                config.tenants().defaultTenant());
+    }
+
+    private WatchContext.Limits watchLimits(int keyspace) {
+        return new WatchContext.Limits(
+                RequestSize.messageBytesMax(node.config()),
+                WATCHERS_PER_STREAM_MAX,
+                node.config().limits().watchProgressInterval(),
+                () -> watchIdleTimeout(keyspace));
+    }
+
+    private Duration watchIdleTimeout(int keyspace) {
+        Tenant tenant = node.tenants().get().ofKeyspace(keyspace);
+        return tenant == null
+                ? node.config().tenants().watchIdleTimeout()
+                : tenant.service().watchIdleTimeout();
+    }
+
+    private String leader() {
+        String leader = raft.view().leader();
+        return leader == null ? "" : GroupHandle.Member.nodeOf(leader);
+    }
+
+    /// Returns whether this node is a learner in etcd's sense. In a group that follows the manifest
+    /// it never is, because listeners (non-voting replicas) there serve every request that
+    /// followers serve.
+    boolean learns() {
+        return agreed && raft.view().isListener();
+    }
+
+    /// Returns whether this member refuses reads of a keyspace (one tenant's keys) because its data
+    /// is corrupt.
+    boolean isCorrupt(int keyspace) {
+        return corruptMember.isCorrupt(keyspace);
+    }
+
+    LinearizableGate gate() {
+        return gate;
+    }
+
+    WatchService watches() {
+        return watches;
+    }
+
+    /// Returns the handlers that serve the group's calls, with their interceptors.
+    GroupServices methods() {
+        return methods;
+    }
+
+    void start() {
+        polls.forEach(PeriodicTask::start);
+    }
+
+    /// Ends the watch streams.
+    void stopWatches() {
+        watches.stop();
+    }
+
+    /// Ends keep-alive streams and waiting lock and election calls, which would not end by
+    /// themselves. Called once the group accepts no more calls.
+    void stopWaiting() {
+        leases.stop();
+        waiting.stop();
+    }
+
+    /// Stops the background work of the services, once their calls have drained.
+    void stop() {
+        polls.forEach(PeriodicTask::stop);
+        authentication.stop();
+    }
+}

@@ -1,0 +1,53 @@
+package io.lattice.server.node;
+
+import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.gateway.admission.Pools;
+import io.lattice.gateway.auth.Passwords;
+import io.lattice.gateway.kv.ActiveReads;
+import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.server.config.LatticeConfig;
+import java.time.Duration;
+
+/// The resources that all Raft groups of a node share. Thread-safe.
+///
+/// @param access reaches the other groups and the catalog
+/// @param reads tracks the reads in flight whose clients consume the response slowly
+/// @param passwords hashes passwords
+record NodeContext(
+        LatticeConfig config,
+        ManifestSource manifests,
+        LiveTenants tenants,
+        ClusterAccess access,
+        NodeThreads threads,
+        TenantPools tenantPools,
+        ActiveReads reads,
+        Passwords passwords) {
+    /// How often idle streams are checked for clients that have lost access.
+    static final Duration ACCESS_POLL_PAUSE = Duration.ofMillis(500);
+
+    Pools pools() {
+        return tenantPools.pools();
+    }
+
+    /// Returns a task whose failures are logged.
+    PeriodicTask logged(String name, Duration pause, Runnable poll) {
+        return PeriodicTask.logged(threads.scheduler(), name, pause, poll);
+    }
+
+    /// Returns a task whose failure ends the process.
+    PeriodicTask vital(String name, Duration pause, Runnable poll) {
+        return new PeriodicTask(
+                threads.scheduler(), pause, poll, e -> ProcessHalt.halt(name + " failed", e));
+    }
+
+    RequestLimits limits(String group) {
+        return new RequestLimits(
+                RequestSize.bytesMax(config),
+                config.limits().txnOps(),
+                config.limits().requestTimeout(),
+                config.limits().txnWork(),
+                config.limits().txnWorkPerSecond(),
+                () -> tenants.get().isShared(group));
+    }
+}
