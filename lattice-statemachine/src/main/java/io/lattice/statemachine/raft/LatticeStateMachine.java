@@ -217,6 +217,21 @@ public final class LatticeStateMachine extends BaseStateMachine {
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage raftStorage)
             throws IOException {
         super.initialize(server, groupId, raftStorage);
+        try {
+            open(raftStorage);
+        } catch (IOException | RuntimeException e) {
+            // Ratis forgets a division that fails to start without closing it, which would leave
+            // the store and the log's directory locked.
+            try (raftStorage) {
+                release();
+            } catch (IOException | RuntimeException unclosed) {
+                e.addSuppressed(unclosed);
+            }
+            throw e;
+        }
+    }
+
+    private void open(RaftStorage raftStorage) throws IOException {
         storage.discardUnfinished();
         getLifeCycle().startAndTransition(this::openStore, IOException.class);
         requireNoGap();
@@ -542,6 +557,10 @@ public final class LatticeStateMachine extends BaseStateMachine {
                     "Ratis closed the state machine",
                     new IllegalStateException("unexpected close of the division"));
         }
+        release();
+    }
+
+    private void release() {
         checkpointer.close();
         StateStore current = store;
         store = null;
