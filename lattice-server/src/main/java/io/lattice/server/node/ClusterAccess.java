@@ -11,6 +11,7 @@ import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.groups.MemberChoice;
+import io.lattice.gateway.security.NodeTls;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
@@ -44,6 +45,7 @@ import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -54,8 +56,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Wires the parts with which a node reaches beyond its own Raft groups: the connections to the other
-/// nodes, the services that it offers them, the catalog, and automatic balancing. An instance is
-/// opened, started and closed once.
+/// nodes, the services that it offers them, the catalog with its tenants, and automatic balancing.
+/// An instance is started once. Closing it again has no effect.
 final class ClusterAccess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterAccess.class);
     private static final Duration BALANCE_PAUSE = Duration.ofSeconds(5);
@@ -72,6 +74,7 @@ final class ClusterAccess implements AutoCloseable {
     private final ClusterLife life;
     private final LifeKeeper lifeKeeper;
     private final CopyGuard copyGuard;
+    private final @Nullable PeerTls tls;
     private final NodeChannels channels;
     private final MemberChoice members;
     private final GroupsService service = new GroupsService(this::served);
@@ -86,37 +89,39 @@ final class ClusterAccess implements AutoCloseable {
     /// The groups of this node. There are none until [#offer].
     private volatile @Nullable HostedGroups groups;
 
-    /// Creates the parts. On a node outside the first group of a cluster without a control plane, it
-    /// blocks until the cluster has added the node.
+    /// Creates the parts, without opening a connection or starting a thread.
+    ///
+    /// @throws IOException if a file in the data directory is damaged
     ClusterAccess(
             LatticeConfig config,
             Manifests manifests,
-            LiveTenants tenants,
-            SeenIdentities seen,
-            SeenNames seenNames,
-            NodeIdentities nodes,
             ClusterLife life,
-            @Nullable PeerTls tls,
+            @Nullable NodeTls peerTls,
             ErasureRecorder erasures)
-            throws IOException, InterruptedException {
+            throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
+        Path dataDir = config.paths().dataDir();
+        String defaultTenant = config.tenants().defaultTenant();
         this.config = config;
         this.manifests = manifests;
-        this.tenants = tenants;
+        this.seen =
+                new SeenIdentities(
+                        dataDir, manifests.source(), Set.copyOf(config.admin().identities()));
+        this.seenNames = new SeenNames(dataDir, defaultTenant);
+        this.tenants = new LiveTenants(() -> seenNames.update(seen.update()), defaultTenant);
+        NodeIdentities nodes =
+                new NodeIdentities(
+                        tenants,
+                        ClientPortMapping.administration(config),
+                        peerTls == null ? null : peerTls.connections());
+        this.tls = RaftMapping.guardedTls(cluster, peerTls, nodes);
         this.life = life;
         this.channels = new NodeChannels(Placement.clusterId(cluster.name()), life, tls);
         this.members = new MemberChoice(cluster.nodeId(), manifests.source(), channels);
         this.client = new GroupClient(members, service, life);
         this.lifeKeeper =
-                new LifeKeeper(
-                        cluster.nodeId(),
-                        config.paths().dataDir(),
-                        life,
-                        manifests.source(),
-                        client);
+                new LifeKeeper(cluster.nodeId(), dataDir, life, manifests.source(), client);
         this.copyGuard = new CopyGuard(config, manifests.source(), channels, client);
-        this.seen = seen;
-        this.seenNames = seenNames;
         this.exchange = new IdentityExchange(cluster.nodeId(), seen, seenNames, tenants, client);
         this.followed =
                 manifests.connect(
@@ -128,42 +133,50 @@ final class ClusterAccess implements AutoCloseable {
                 new ClusterCatalog(
                         followed,
                         client,
-                        new AccessEdits(tenants, nodes, config.tenants().defaultTenant()),
+                        new AccessEdits(tenants, nodes, defaultTenant),
                         seenNames);
         this.staleCopies =
-                followed instanceof OwnCatalog own
-                        ? new StaleCopies(config.paths().dataDir(), own, client)
-                        : null;
+                followed instanceof OwnCatalog own ? new StaleCopies(dataDir, own, client) : null;
+        this.parts = createAdminParts(erasures);
+        this.revocations = new RememberedRevocations(manifests.source(), tenants, parts.access());
+        this.introductions =
+                new NodeIntroductions(
+                        nodes, manifests.source(), client, () -> served(StandaloneManifest.GROUP));
+        addHandlers();
+    }
+
+    private AdminParts createAdminParts(ErasureRecorder erasures) {
         TenantDirectory directory =
                 new TenantDirectory(
                         tenants,
                         this::served,
                         () -> manifests instanceof OwnManifests own && own.source().hasCatalog(),
                         (group, data) -> withholds(group, data) || awaitsRebuild(data));
-        this.parts =
-                AdminParts.of(
-                        directory,
-                        client,
-                        BackupHandlers.addTo(
-                                service,
-                                directory,
-                                Objects.toString(config.backup().to(), ""),
-                                life),
-                        catalog,
-                        erasures,
-                        config.tenants().defaultTenant());
+        return AdminParts.of(
+                directory,
+                client,
+                BackupHandlers.addTo(
+                        service, directory, Objects.toString(config.backup().to(), ""), life),
+                catalog,
+                erasures,
+                config.tenants().defaultTenant());
+    }
+
+    private void addHandlers() {
         GroupHandlers.addTo(service, this::isUncompared);
         followed.addTo(service);
-        this.revocations = new RememberedRevocations(manifests.source(), tenants, parts.access());
-        this.introductions =
-                new NodeIntroductions(
-                        nodes, manifests.source(), client, () -> served(StandaloneManifest.GROUP));
         service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());
         service.handle(GroupsGrpc.getRecallMethod(), this::greet);
         service.handle(
                 GroupsGrpc.getGreetMethod(),
                 (request, deadline) ->
                         greet(request.toBuilder().clearRemembered().build(), deadline));
+    }
+
+    /// Waits until the cluster has added this node, if the node is outside the first group of a cluster
+    /// without a control plane.
+    void awaitListed() throws InterruptedException {
+        LatticeConfig.Cluster cluster = config.cluster();
         if (followed instanceof OwnCatalog own && !cluster.join().isEmpty()) {
             own.awaitListed(cluster.raftAddress().toString());
             tenants.refresh();
@@ -326,6 +339,15 @@ final class ClusterAccess implements AutoCloseable {
     boolean isDecidable(Admitted call) {
         return call.client().kind() == Client.Kind.INSECURE
                 || followed.isCurrent(call.administersUnlisted(tenants.get()));
+    }
+
+    LiveTenants tenants() {
+        return tenants;
+    }
+
+    /// Returns the TLS settings between the nodes, or null for plain text.
+    @Nullable PeerTls tls() {
+        return tls;
     }
 
     MemberChoice members() {

@@ -563,4 +563,12 @@ final class HostedGroups {
     void stop() {
         groups.values().forEach(HostedGroup::stop);
     }
+
+    /// Stops the groups of a node whose start has failed, without draining any calls.
+    void abort() {
+        stopChanging();
+        stopWatches();
+        stopWaiting();
+        stop();
+    }
 }

@@ -347,7 +347,7 @@ final class LongAnswersTest {
 
         // What is small needs no memory of theirs.
         assertThat(get("k000").getVersion()).isPositive();
-        assertThat(node.reads().open()).isEqualTo(2);
+        assertThat(node.parts().context().reads().open()).isEqualTo(2);
         assertThat(client().range(ALL).getKvsCount()).isEqualTo(KEYS);
 
         int cutOff = 0;
@@ -369,7 +369,7 @@ final class LongAnswersTest {
         Awaitility.await("%d long answers".formatted(count))
                 .atMost(SECONDS, TimeUnit.SECONDS)
                 .pollInterval(Duration.ofMillis(5))
-                .until(() -> node.reads().open() == count);
+                .until(() -> node.parts().context().reads().open() == count);
     }
 
     private SlowReader reader(RangeRequest request) {

@@ -1,0 +1,138 @@
+package io.lattice.server.node;
+
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.audit.RequestIds;
+import io.lattice.gateway.http.EtcdServices;
+import io.lattice.gateway.http.HealthEndpoints;
+import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.gateway.routing.RoutingCounts;
+import io.lattice.gateway.security.PortTls;
+import io.lattice.raft.RaftMetrics;
+import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.server.catalog.Manifests;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.observability.BuildVersion;
+import io.lattice.server.observability.CallMetrics;
+import io.lattice.server.observability.Instruments;
+import io.lattice.server.observability.SlowRequests;
+import io.lattice.server.observability.Telemetry;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// What a node reports about itself: its health, its metrics and its status page. Thread-safe. An
+/// instance is started and closed once.
+final class NodeTelemetry implements AutoCloseable {
+    private final RequestIds requestIds = new RequestIds();
+    private final RoutingCounts routing = new RoutingCounts();
+    private final LatticeConfig config;
+    private final HostedGroups groups;
+    private final CallMetrics calls;
+    private final NodeObserver observer;
+    private final NodeReports reports;
+    private final PendingJoins joins;
+    private final NodeStatus status;
+    private final HealthEndpoints endpoints;
+    private volatile @Nullable Telemetry ports;
+
+    NodeTelemetry(NodeContext node, Manifests manifests, HostedGroups groups) {
+        this.config = node.config();
+        this.groups = groups;
+        this.calls =
+                new CallMetrics(
+                        EtcdServices.DESCRIPTORS,
+                        new SlowRequests(config.telemetry().slowRequest(), requestIds));
+        this.observer =
+                new NodeObserver(
+                        config,
+                        groups,
+                        node.tenants(),
+                        manifests,
+                        node.access().adminParts().backups().imports(),
+                        BuildVersion.lattice(),
+                        MaintenanceService.ETCD_VERSION);
+        this.reports = new NodeReports(config, groups, manifests, node.access(), observer);
+        this.joins = new PendingJoins(groups, node.access());
+        this.status = new NodeStatus(groups, node.tenants(), node.manifests(), joins);
+        this.endpoints = new HealthEndpoints(status);
+    }
+
+    /// Starts observing the node and opens the telemetry ports, unless telemetry is disabled.
+    ///
+    /// @throws IOException if an address cannot be bound
+    void start(@Nullable PortTls clientTls) throws IOException {
+        if (!config.telemetry().enabled()) {
+            return;
+        }
+        observer.start();
+        ports =
+                Telemetry.serve(
+                        TelemetryMapping.ports(config.telemetry(), clientTls),
+                        observer::poll,
+                        new Instruments(
+                                calls,
+                                () -> durations(RaftMetrics::syncs),
+                                () -> durations(RaftMetrics::applies),
+                                routing,
+                                observer::links,
+                                endpoints.checks()),
+                        RaftMetrics::ratis,
+                        endpoints);
+    }
+
+    private List<DurationHistogram> durations(Function<RaftMetrics, DurationHistogram> of) {
+        return groups.all().stream().map(group -> of.apply(group.raft().metrics())).toList();
+    }
+
+    /// Lets the node report itself ready, once it has joined the groups of these tenants.
+    void beginServing(List<Tenant> tenants) {
+        joins.start(tenants);
+        status.serving(true);
+    }
+
+    void endServing() {
+        status.serving(false);
+        joins.close();
+    }
+
+    RequestIds requestIds() {
+        return requestIds;
+    }
+
+    RoutingCounts routing() {
+        return routing;
+    }
+
+    CallMetrics calls() {
+        return calls;
+    }
+
+    NodeObserver observer() {
+        return observer;
+    }
+
+    NodeReports reports() {
+        return reports;
+    }
+
+    HealthEndpoints endpoints() {
+        return endpoints;
+    }
+
+    /// Returns the source of the page `/metrics`, or null if telemetry is disabled.
+    @Nullable Supplier<String> metricsPage() {
+        Telemetry open = ports;
+        return open == null ? null : open::exposition;
+    }
+
+    @Override
+    public void close() {
+        observer.close();
+        Telemetry open = ports;
+        if (open != null) {
+            open.close();
+        }
+    }
+}
