@@ -10,6 +10,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.BackupStatusRequest;
+import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
@@ -128,6 +130,11 @@ public final class EtcdClient implements AutoCloseable {
                 request.apply(
                         AdminGrpc.newBlockingStub(channel)
                                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    }
+
+    /// Returns the state of all tenants' backups. The node asks the groups that it does not host.
+    public BackupStatusResponse backupStatus() throws IOException, InterruptedException {
+        return admin(admin -> admin.backupStatus(BackupStatusRequest.getDefaultInstance()));
     }
 
     /// Describes the history of the client's tenant, and stays with that tenant; see [#stayWith].

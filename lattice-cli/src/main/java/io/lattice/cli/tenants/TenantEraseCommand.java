@@ -3,7 +3,6 @@ package io.lattice.cli.tenants;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.Confirmation;
 import io.lattice.cli.terminal.Table;
-import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
@@ -113,9 +112,7 @@ final class TenantEraseCommand extends AdminCommand {
     /// Says what the backup lacks of the copies that are to be erased.
     private String describeBackup(EtcdClient cluster, TenantCopies found, List<TenantCopy> erased)
             throws IOException, InterruptedException {
-        BackupStatusResponse status =
-                cluster.admin(
-                        admin -> admin.backupStatus(BackupStatusRequest.getDefaultInstance()));
+        BackupStatusResponse status = cluster.backupStatus();
         TenantBackup backup =
                 status.getTenantsList().stream()
                         .filter(it -> it.getTenant().equals(tenant))

@@ -1,6 +1,7 @@
 package io.lattice.cli.backup.commands;
 
 import com.google.common.base.Splitter;
+import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.ClusterConnection;
 import io.lattice.cli.terminal.Confirmation;
 import io.lattice.proto.admin.BackupStatusResponse;
@@ -73,9 +74,9 @@ final class BackupNowCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (ClusterBackups cluster = new ClusterBackups(connection.address(environment, null))) {
+        try (EtcdClient cluster = new EtcdClient(connection.address(environment, null))) {
             Map<String, BackupMark> waiting = new TreeMap<>();
-            BackupStatusResponse status = cluster.status();
+            BackupStatusResponse status = cluster.backupStatus();
             List<String> names = tenants(status);
             if (takeOver) {
                 confirmTakeOver(status, names);
@@ -87,7 +88,7 @@ final class BackupNowCommand implements Callable<Integer> {
                                 .setBase(base)
                                 .setAcceptChange(acceptChange)
                                 .setTakeOver(takeOver);
-                BackupMark requested = cluster.request(request.build());
+                BackupMark requested = cluster.admin(admin -> admin.requestBackup(request.build()));
                 if (takeOver && requested.getTakeOverRequest() != requested.getRequests()) {
                     throw new IOException(
                             "--take-over: found a node of an older version for tenant %s; allowed upgraded nodes"
@@ -99,7 +100,7 @@ final class BackupNowCommand implements Callable<Integer> {
             while (!waiting.isEmpty()) {
                 Thread.sleep(POLL_PAUSE);
                 boolean late = System.nanoTime() - began > START_TIME_MAX.toNanos();
-                for (TenantBackup found : cluster.status().getTenantsList()) {
+                for (TenantBackup found : cluster.backupStatus().getTenantsList()) {
                     BackupMark requested = waiting.get(found.getTenant());
                     if (requested != null && isDone(found, requested, late)) {
                         waiting.remove(found.getTenant());

@@ -1,7 +1,8 @@
 package io.lattice.cli.backup.commands;
 
 import com.google.protobuf.util.JsonFormat;
-import io.lattice.cli.terminal.ClusterConnection;
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.ClusterCommand;
 import io.lattice.cli.terminal.Table;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.TenantBackup;
@@ -17,13 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// Implements `lattice backup status`.
 @Command(
@@ -33,48 +29,36 @@ import picocli.CommandLine.Spec;
             "Show how far the backup of each tenant has come.",
             "The exit status is 1 if the backup is off, or if a tenant's data is not being backed up."
         })
-final class BackupStatusCommand implements Callable<Integer> {
-
-    private final Map<String, String> environment;
-
-    @Spec private CommandSpec spec = CommandSpec.create();
-
-    @Option(names = "--json", description = "Print all details as JSON.")
-    private boolean json;
-
-    @Mixin private ClusterConnection connection = new ClusterConnection();
-
+final class BackupStatusCommand extends ClusterCommand {
     BackupStatusCommand(Map<String, String> environment) {
-        this.environment = environment;
+        super(environment);
     }
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    protected int run() throws IOException, InterruptedException {
         BackupStatusResponse status;
-        try (ClusterBackups cluster = new ClusterBackups(connection.address(environment, null))) {
-            status = cluster.status();
+        try (EtcdClient cluster = new EtcdClient(address(null))) {
+            status = cluster.backupStatus();
         }
         List<String> problems = problems(status);
-        PrintWriter out = spec.commandLine().getOut();
-        if (json) {
-            out.println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
+        if (printsJson()) {
+            // Unlike the other commands, this one prints camel-case names and default values.
+            out().println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
         } else {
-            print(status, out);
+            printTable(status, out());
         }
         for (TenantBackup tenant : status.getTenantsList()) {
             if (TimeMarks.isFuture(tenant.getChangedSecond(), status.getSecond())) {
-                spec.commandLine()
-                        .getErr()
-                        .printf(
+                err().printf(
                                 "lattice: warning: tenant %s: a leader's clock said %s. Until then, newer points can be restored only by revision%n",
                                 tenant.getTenant(), Moments.format(tenant.getChangedSecond()));
             }
         }
-        problems.forEach(problem -> spec.commandLine().getErr().println("lattice: " + problem));
+        problems.forEach(problem -> err().println("lattice: " + problem));
         return problems.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
-    private static void print(BackupStatusResponse status, PrintWriter out) {
+    private static void printTable(BackupStatusResponse status, PrintWriter out) {
         out.println(
                 "Backup to: " + (status.getTarget().isEmpty() ? "nowhere" : status.getTarget()));
         if (!status.getClusterLife().isEmpty()) {

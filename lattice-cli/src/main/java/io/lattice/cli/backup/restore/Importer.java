@@ -5,7 +5,6 @@ import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.proto.admin.AccessStatus;
-import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.DescribeAccessRequest;
 import io.lattice.proto.admin.DescribeImportRequest;
 import io.lattice.proto.admin.ImportRequest;
@@ -81,8 +80,7 @@ public final class Importer {
 
     /// Returns the life of the tenant's cluster, or an empty string if it tells none.
     String clusterLife() throws IOException, InterruptedException {
-        return cluster.admin(admin -> admin.backupStatus(BackupStatusRequest.getDefaultInstance()))
-                .getClusterLife();
+        return cluster.backupStatus().getClusterLife();
     }
 
     /// Returns whether an id identifies the tenant. The empty id identifies nobody.
