@@ -7,8 +7,6 @@ import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +29,9 @@ public record ClusterAddress(
     /// The name and password of an etcd user.
     public record Login(String user, String password) {}
 
-    /// Returns the same address, with which a client tries the endpoint at an index first.
-    public ClusterAddress beginningAt(int index) {
-        List<URI> rotated = new ArrayList<>(endpoints);
-        Collections.rotate(rotated, -index);
-        return new ClusterAddress(name, rotated, ca, certificate, key, login, tenant);
+    /// Returns the same address with another tenant to name in each call.
+    public ClusterAddress withTenant(@Nullable String named) {
+        return new ClusterAddress(name, endpoints, ca, certificate, key, login, named);
     }
 
     /// Returns the address of one node, with the same credentials.

@@ -1,37 +1,29 @@
 package io.lattice.cli.resize;
 
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.netty.GrpcSslContexts;
-import io.lattice.cp.client.Channels;
-import io.lattice.gateway.security.SwappableTls;
-import io.lattice.gateway.security.TlsFiles;
-import io.lattice.gateway.security.TlsMaterial;
+import io.lattice.cli.client.ClusterAddress;
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.client.EtcdException;
 import io.lattice.proto.etcdserverpb.ClusterGrpc;
 import io.lattice.proto.etcdserverpb.Member;
 import io.lattice.proto.etcdserverpb.MemberAddRequest;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
 import io.lattice.proto.etcdserverpb.MemberListResponse;
 import io.lattice.proto.etcdserverpb.MemberRemoveRequest;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
-/// Calls the Cluster service through the endpoint that last responded. A failed call throws
-/// [StatusRuntimeException]. Used by one thread.
+/// Calls the Cluster service through the endpoint that last responded. A change is never repeated
+/// here, because the next step follows from the member list. Used by one thread.
 final class MemberCalls implements AutoCloseable {
     /// Longer than a node's default request timeout, so that the node's own error arrives.
     private static final long CALL_SECONDS = 10;
-
-    private static final int ANSWER_BYTES_MAX = 4 << 20;
 
     /// The errors that say that the caller may not do this, which waiting does not mend.
     private static final Set<Status.Code> FORBIDDEN =
@@ -43,31 +35,24 @@ final class MemberCalls implements AutoCloseable {
     private static final MemberListRequest LATEST =
             MemberListRequest.newBuilder().setLinearizable(true).build();
 
-    private final List<ManagedChannel> channels;
+    /// One client for each endpoint.
+    private final List<EtcdClient> clients = new ArrayList<>();
+
     private int current;
 
-    MemberCalls(List<URI> endpoints, @Nullable TlsFiles tls) throws IOException {
-        this.channels = Channels.to(endpoints, tls == null ? null : context(tls), ANSWER_BYTES_MAX);
-    }
-
-    /// Reads the files as a node does, so that a node's key is accepted in any of its formats.
-    private static SslContext context(TlsFiles files) throws IOException {
-        SwappableTls material = new SwappableTls(TlsMaterial.load(files));
-        return GrpcSslContexts.configure(
-                        SslContextBuilder.forClient()
-                                .keyManager(material.keyManager())
-                                .trustManager(material.trustManager()),
-                        SslProvider.JDK)
-                .build();
+    MemberCalls(ClusterAddress address) throws IOException {
+        for (URI endpoint : address.endpoints()) {
+            clients.add(new EtcdClient(address.only(endpoint)));
+        }
     }
 
     /// Returns the current members, from the first endpoint that is in touch with a majority.
-    List<Member> list() {
-        for (int left = channels.size() - 1; ; left--) {
+    List<Member> list() throws EtcdException {
+        for (int left = clients.size() - 1; ; left--) {
             try {
-                return list(channels.get(current)).getMembersList();
-            } catch (StatusRuntimeException e) {
-                current = (current + 1) % channels.size();
+                return list(clients.get(current)).getMembersList();
+            } catch (EtcdException e) {
+                current = (current + 1) % clients.size();
                 if (left == 0) {
                     throw e;
                 }
@@ -78,10 +63,10 @@ final class MemberCalls implements AutoCloseable {
     /// Returns the ids of the members at the endpoints that are in touch with a majority.
     Set<Long> healthy() {
         Set<Long> ids = new HashSet<>();
-        for (ManagedChannel channel : channels) {
+        for (EtcdClient client : clients) {
             try {
-                ids.add(list(channel).getHeader().getMemberId());
-            } catch (StatusRuntimeException _) {
+                ids.add(list(client).getHeader().getMemberId());
+            } catch (EtcdException _) {
                 // The caller reports the members that are missing from the result.
             }
         }
@@ -92,34 +77,30 @@ final class MemberCalls implements AutoCloseable {
     /// a login does not say so, but it runs, and it is given the benefit of the doubt.
     boolean serves(int endpoint) {
         try {
-            var _ = list(channels.get(endpoint));
+            var _ = list(clients.get(endpoint));
             return true;
-        } catch (StatusRuntimeException e) {
+        } catch (EtcdException e) {
             return isForbidden(e);
         }
     }
 
-    static boolean isForbidden(StatusRuntimeException e) {
-        return FORBIDDEN.contains(e.getStatus().getCode());
+    static boolean isForbidden(EtcdException e) {
+        return FORBIDDEN.stream().anyMatch(e::hasCode);
     }
 
-    void add(URI peerUrl) {
-        var _ =
-                stub(channels.get(current))
-                        .memberAdd(
-                                MemberAddRequest.newBuilder()
-                                        .addPeerURLs(peerUrl.toString())
-                                        .build());
+    void add(URI peerUrl) throws EtcdException {
+        MemberAddRequest request =
+                MemberAddRequest.newBuilder().addPeerURLs(peerUrl.toString()).build();
+        var _ = clients.get(current).once(channel -> stub(channel).memberAdd(request));
     }
 
     /// Removes a member, if it exists.
-    void remove(long id) {
+    void remove(long id) throws EtcdException {
+        MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
         try {
-            var _ =
-                    stub(channels.get(current))
-                            .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+            var _ = clients.get(current).once(channel -> stub(channel).memberRemove(request));
+        } catch (EtcdException e) {
+            if (!e.hasCode(Status.Code.NOT_FOUND)) {
                 throw e;
             }
         }
@@ -128,23 +109,21 @@ final class MemberCalls implements AutoCloseable {
     /// Returns once no majority depends on a removed member. After a removal that timed out, the
     /// member is no longer listed but may still vote. A node says "member not found" only when that
     /// is over, and no member has the id 0.
-    void awaitRemovals() {
+    void awaitRemovals() throws EtcdException {
         remove(0);
     }
 
-    private static MemberListResponse list(ManagedChannel channel) {
-        // A name that did not resolve a moment ago may resolve now.
-        channel.resetConnectBackoff();
-        return stub(channel).memberList(LATEST);
+    private static MemberListResponse list(EtcdClient client) throws EtcdException {
+        return client.once(channel -> stub(channel).memberList(LATEST));
     }
 
-    private static ClusterGrpc.ClusterBlockingStub stub(ManagedChannel channel) {
+    private static ClusterGrpc.ClusterBlockingStub stub(Channel channel) {
         return ClusterGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override
     public void close() {
-        channels.forEach(ManagedChannel::shutdownNow);
+        clients.forEach(EtcdClient::close);
     }
 }

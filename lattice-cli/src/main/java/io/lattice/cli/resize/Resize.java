@@ -1,8 +1,8 @@
 package io.lattice.cli.resize;
 
-import io.grpc.StatusRuntimeException;
+import io.lattice.cli.client.ClusterAddress;
+import io.lattice.cli.client.EtcdException;
 import io.lattice.gateway.maintenance.ClusterService;
-import io.lattice.gateway.security.TlsFiles;
 import io.lattice.proto.etcdserverpb.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// Adds or removes members, one at a time, until the cluster has the wanted ones. Each step follows
 /// from the current member list, so a resize may be ended and run again at any time. A step that
@@ -43,19 +42,13 @@ public final class Resize implements AutoCloseable {
 
     /// Prepares a resize.
     ///
-    /// @param endpoints the client URLs of the wanted members
-    /// @param tls the files for https endpoints; null if there are none
+    /// @param address has the client URLs of the wanted members, in their order
     /// @param wanted the peer URLs of the wanted members; only their hosts and ports are compared
     /// @param timeout the time from now on for all calls together
     /// @param out receives the progress
-    public Resize(
-            List<URI> endpoints,
-            @Nullable TlsFiles tls,
-            List<URI> wanted,
-            Duration timeout,
-            PrintWriter out)
+    public Resize(ClusterAddress address, List<URI> wanted, Duration timeout, PrintWriter out)
             throws IOException {
-        this.calls = new MemberCalls(endpoints, tls);
+        this.calls = new MemberCalls(address);
         this.wanted = List.copyOf(wanted);
         this.timeout = timeout;
         this.deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -107,7 +100,7 @@ public final class Resize implements AutoCloseable {
         return Optional.of("added " + missing.getFirst());
     }
 
-    private Optional<String> removeOne(List<Member> members) {
+    private Optional<String> removeOne(List<Member> members) throws EtcdException {
         calls.awaitRemovals();
         List<Member> leaving = members.stream().filter(member -> !isWanted(member)).toList();
         if (leaving.isEmpty()) {
@@ -131,7 +124,7 @@ public final class Resize implements AutoCloseable {
             try {
                 calls.remove(member.getID());
                 return Optional.of("removed " + member.getPeerURLs(0));
-            } catch (StatusRuntimeException e) {
+            } catch (EtcdException e) {
                 if (!isRefusedAsUnsafe(e)) {
                     throw e;
                 }
@@ -141,8 +134,8 @@ public final class Resize implements AutoCloseable {
         return Optional.of("waiting: " + refusal);
     }
 
-    private static boolean isRefusedAsUnsafe(StatusRuntimeException e) {
-        String reason = String.valueOf(e.getStatus().getDescription());
+    private static boolean isRefusedAsUnsafe(EtcdException e) {
+        String reason = e.reason();
         return reason.contains("unhealthy cluster")
                 || reason.contains("not enough started members");
     }
@@ -177,14 +170,12 @@ public final class Resize implements AutoCloseable {
                                         members.stream().map(it -> it.getPeerURLs(0)).toList()));
             }
             return step.take(members);
-        } catch (StatusRuntimeException e) {
+        } catch (EtcdException e) {
             if (MemberCalls.isForbidden(e)
                     || String.valueOf(e.getMessage()).contains(ClusterService.ONLY_FIRST_GROUP)) {
                 throw new IOException("the cluster refuses: " + e.getMessage(), e);
             }
-            // For a failed connection, only the cause names the address and the reason.
-            Throwable cause = e.getCause();
-            return Optional.of("waiting: " + (cause == null ? e.getMessage() : cause.toString()));
+            return Optional.of("waiting: " + e.getMessage());
         }
     }
 

@@ -1,9 +1,7 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.terminal.ParentCommand;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /// Implements `lattice cp`, the parent of the commands that manage the control plane's manifest
 /// (the description of tenants and Raft groups). The control plane is a separate etcd or Lattice
@@ -16,11 +14,4 @@ import picocli.CommandLine.Spec;
                     + " prints it; docs/control-plane.md describes the fields."
         },
         synopsisSubcommandLabel = "COMMAND")
-final class CpCommand implements Runnable {
-    @Spec private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "a command is missing");
-    }
-}
+final class CpCommand extends ParentCommand {}

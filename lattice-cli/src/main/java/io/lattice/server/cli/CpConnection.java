@@ -1,18 +1,18 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.client.ClusterAddress;
+import io.lattice.cli.terminal.AddressParser;
 import io.lattice.cp.client.ClientTls;
 import io.lattice.cp.client.ControlPlaneClient;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.gateway.security.SwappableTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
-import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +26,8 @@ import picocli.CommandLine.Spec;
 
 /// The command-line options with which the `lattice cp` commands connect to the control plane, the
 /// separate cluster that stores the description of tenants and Raft groups. They name either a
-/// node's configuration file, or endpoints and TLS files in the style of etcdctl.
+/// node's configuration file, or endpoints and TLS files in the style of etcdctl. etcdctl's variables
+/// are ignored, because they usually name the cluster that the control plane describes.
 final class CpConnection {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
@@ -49,19 +50,13 @@ final class CpConnection {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "With https endpoints: the CA that their certificates chain up to.")
+            description = "The CA of the servers' certificates.")
     private @Nullable Path ca;
 
-    @Option(
-            names = "--cert",
-            paramLabel = "FILE",
-            description = "With https endpoints: the client's certificate.")
+    @Option(names = "--cert", paramLabel = "FILE", description = "The client's certificate.")
     private @Nullable Path certificate;
 
-    @Option(
-            names = "--key",
-            paramLabel = "FILE",
-            description = "With https endpoints: the certificate's key.")
+    @Option(names = "--key", paramLabel = "FILE", description = "The certificate's key.")
     private @Nullable Path key;
 
     /// Opens a client for the control plane that the options name.
@@ -81,7 +76,9 @@ final class CpConnection {
             throw misused("--config FILE, or --endpoints URL,…: one of them is needed");
         }
         if (file == null) {
-            return client(urls(), tlsFiles(), prefix);
+            ClusterAddress address =
+                    new AddressParser(spec).address(endpoints, ca, certificate, key, null);
+            return client(address.endpoints(), tlsFiles(), prefix);
         }
         if (ca != null || certificate != null || key != null) {
             throw misused("--cacert, --cert and --key go with --endpoints only");
@@ -96,29 +93,6 @@ final class CpConnection {
 
     private ParameterException misused(String text) {
         return new ParameterException(spec.commandLine(), text);
-    }
-
-    private List<URI> urls() {
-        return endpoints.stream().map(endpoint -> url(spec, "--endpoints", endpoint)).toList();
-    }
-
-    /// Parses an endpoint as etcdctl does, with or without a scheme.
-    static URI url(CommandSpec spec, String option, String endpoint) {
-        try {
-            URI url = new URI(endpoint.contains("://") ? endpoint : "http://" + endpoint);
-            if (HostPort.of(url) == null) {
-                throw new URISyntaxException(endpoint, "not a URL of an endpoint");
-            }
-            return url;
-        } catch (URISyntaxException e) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    option
-                            + ": found \""
-                            + endpoint
-                            + "\"; allowed http://host:port or https://host:port",
-                    e);
-        }
     }
 
     private @Nullable TlsFiles tlsFiles() {

@@ -4,6 +4,7 @@ import io.lattice.cli.backup.commands.BackupCommands;
 import io.lattice.cli.console.ConsoleCommand;
 import io.lattice.cli.inspect.commands.InspectCommands;
 import io.lattice.cli.tenants.TenantCommands;
+import io.lattice.cli.terminal.ParentCommand;
 import io.lattice.cli.terminal.Subcommand;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -14,9 +15,6 @@ import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /// Implements `lattice`, the parent of all subcommands. It is apart from [Main], so that a node's
@@ -33,9 +31,7 @@ import picocli.CommandLine.TypeConversionException;
             "Exit status: 0 done, 1 failed, 2 wrong usage or configuration.",
             "Under the name etcd the program takes etcd's options: see etcd --help."
         })
-final class LatticeCommand implements Runnable {
-    @Spec private CommandSpec spec = CommandSpec.create();
-
+final class LatticeCommand extends ParentCommand {
     /// Builds the picocli parser for the arguments. If they begin with a client of the cluster, the
     /// parser has only that subcommand.
     static CommandLine commandLine(
@@ -99,15 +95,10 @@ final class LatticeCommand implements Runnable {
         clients.forEach(client -> lattice.addSubcommand(client.parser().get()));
         lattice.addSubcommand(new CheckTakeoverCommand(environment))
                 .addSubcommand(new MigrateCommand())
-                .addSubcommand(new ResizeCommand())
+                .addSubcommand(new ResizeCommand(environment))
                 .addSubcommand(new VersionCommand())
                 .addSubcommand(new CompletionCommand())
                 .addSubcommand(new CommandLine.HelpCommand());
-    }
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "a command is missing");
     }
 
     /// Converts an argument to a path. Rejects a blank argument, typically from an empty shell
@@ -124,12 +115,5 @@ final class LatticeCommand implements Runnable {
             name = "config",
             description = "Commands about configuration files.",
             synopsisSubcommandLabel = "COMMAND")
-    static final class ConfigCommand implements Runnable {
-        @Spec private CommandSpec spec = CommandSpec.create();
-
-        @Override
-        public void run() {
-            throw new ParameterException(spec.commandLine(), "a command is missing");
-        }
-    }
+    static final class ConfigCommand extends ParentCommand {}
 }

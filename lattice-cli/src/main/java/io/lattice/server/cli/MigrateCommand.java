@@ -2,8 +2,8 @@ package io.lattice.server.cli;
 
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.migrate.Migration;
+import io.lattice.cli.terminal.AddressParser;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// Implements `lattice migrate --from URL,… --to URL,…`, which copies the keys and leases of a live
@@ -82,10 +81,9 @@ final class MigrateCommand implements Callable<Integer> {
                     "Make the new cluster equal to the old one whatever it holds. What others have written there is lost.")
     private boolean overwrite;
 
-    private static final String CA =
-            "With https endpoints: the CA that their certificates chain up to (default: the system's).";
-    private static final String CERTIFICATE = "With https endpoints: the client's certificate.";
-    private static final String KEY = "With https endpoints: the certificate's key.";
+    private static final String CA = "The CA of the servers' certificates (default: the system's).";
+    private static final String CERTIFICATE = "The client's certificate.";
+    private static final String KEY = "The certificate's key.";
     private static final String USER = "If the cluster has users: one that may do everything.";
 
     @Override
@@ -106,27 +104,7 @@ final class MigrateCommand implements Callable<Integer> {
             @Nullable Path certificate,
             @Nullable Path key,
             @Nullable String user) {
-        if ((certificate == null) != (key == null)) {
-            throw misused("%s-cert and %s-key: both of them or none".formatted(name, name));
-        }
-        List<URI> urls =
-                endpoints.stream().map(endpoint -> CpConnection.url(spec, name, endpoint)).toList();
-        return new ClusterAddress(name, urls, ca, certificate, key, login(name, user), null);
-    }
-
-    private ClusterAddress.@Nullable Login login(String name, @Nullable String user) {
-        if (user == null) {
-            return null;
-        }
-        int colon = user.indexOf(':');
-        if (colon < 1) {
-            throw misused(
-                    "%s-user: found no name and password; allowed NAME:PASSWORD".formatted(name));
-        }
-        return new ClusterAddress.Login(user.substring(0, colon), user.substring(colon + 1));
-    }
-
-    private ParameterException misused(String text) {
-        return new ParameterException(spec.commandLine(), text);
+        AddressParser parser = new AddressParser(spec, name);
+        return parser.address(endpoints, ca, certificate, key, parser.login(user, null));
     }
 }

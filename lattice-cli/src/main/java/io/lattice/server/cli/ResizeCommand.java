@@ -1,7 +1,9 @@
 package io.lattice.server.cli;
 
+import com.google.common.base.Strings;
+import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.resize.Resize;
-import io.lattice.gateway.security.TlsFiles;
+import io.lattice.cli.terminal.AddressParser;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -9,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -29,6 +32,8 @@ import picocli.CommandLine.Spec;
         })
 final class ResizeCommand implements Callable<Integer> {
     private static final int TIMEOUT_SECONDS_MAX = 86_400;
+
+    private final Map<String, String> environment;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -72,32 +77,43 @@ final class ResizeCommand implements Callable<Integer> {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "With https endpoints: the CA that their certificates chain up to.")
+            description = "The CA of the servers' certificates (default: the system's).")
     private @Nullable Path ca;
 
-    @Option(
-            names = "--cert",
-            paramLabel = "FILE",
-            description = "With https endpoints: an administrator's certificate.")
+    @Option(names = "--cert", paramLabel = "FILE", description = "An administrator's certificate.")
     private @Nullable Path certificate;
 
-    @Option(
-            names = "--key",
-            paramLabel = "FILE",
-            description = "With https endpoints: the certificate's key.")
+    @Option(names = "--key", paramLabel = "FILE", description = "The certificate's key.")
     private @Nullable Path key;
+
+    @Option(
+            names = "--user",
+            paramLabel = "NAME[:PASSWORD]",
+            description = "A user with the role root, if authentication is enabled.")
+    private @Nullable String user;
+
+    @Option(
+            names = "--password",
+            paramLabel = "PASSWORD",
+            description = "The password, if --user has none (default: ETCDCTL_PASSWORD).")
+    private @Nullable String password;
+
+    ResizeCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<URI> wanted = urls("--peer-urls", peerUrls);
-        List<URI> clientUrls = urls("--endpoints", endpoints);
-        check(wanted, clientUrls);
-        TlsFiles tls = tls(clientUrls);
+        AddressParser parser = new AddressParser(spec);
+        // A client's certificates do not say whether the members use TLS among themselves.
+        List<URI> wanted = parser.urls("--peer-urls", peerUrls, "http");
+        ClusterAddress address =
+                parser.address(endpoints, ca, certificate, key, parser.login(user, password()));
+        check(wanted, address.endpoints());
         PrintWriter out = spec.commandLine().getOut();
         Integer former = formerSize;
         Logging.errorsOnly();
-        try (Resize resize =
-                new Resize(clientUrls, tls, wanted, Duration.ofSeconds(timeoutSeconds), out)) {
+        try (Resize resize = new Resize(address, wanted, Duration.ofSeconds(timeoutSeconds), out)) {
             if (former == null) {
                 resize.grow();
             } else if (former > wanted.size()) {
@@ -122,6 +138,9 @@ final class ResizeCommand implements Callable<Integer> {
         if (formerSize != null && formerSize < 1) {
             throw misused("--shrink-from: found %d; allowed 1 or more".formatted(formerSize));
         }
+        if (password != null && user == null) {
+            throw misused("--password needs --user");
+        }
         if (beforeRestart && formerSize == null) {
             throw misused("--before-restart needs --shrink-from");
         }
@@ -132,18 +151,11 @@ final class ResizeCommand implements Callable<Integer> {
         }
     }
 
-    private @Nullable TlsFiles tls(List<URI> clientUrls) {
-        if (clientUrls.stream().noneMatch(url -> "https".equals(url.getScheme()))) {
-            return null;
-        }
-        if (certificate == null || key == null || ca == null) {
-            throw misused("https endpoints need --cacert, --cert and --key");
-        }
-        return new TlsFiles(certificate, key, ca);
-    }
-
-    private List<URI> urls(String option, List<String> given) {
-        return given.stream().map(url -> CpConnection.url(spec, option, url)).distinct().toList();
+    /// Returns the separate password. The variable keeps it out of the list of processes.
+    private @Nullable String password() {
+        return password == null && user != null && !user.contains(":")
+                ? Strings.emptyToNull(environment.get("ETCDCTL_PASSWORD"))
+                : password;
     }
 
     private ParameterException misused(String text) {

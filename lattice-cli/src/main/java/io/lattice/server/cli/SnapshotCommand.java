@@ -1,9 +1,7 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.terminal.ParentCommand;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /// Implements `lattice snapshot`, the parent of the commands for snapshot files.
 @Command(
@@ -14,11 +12,4 @@ import picocli.CommandLine.Spec;
             "They take the flags of etcdutl."
         },
         synopsisSubcommandLabel = "COMMAND")
-final class SnapshotCommand implements Runnable {
-    @Spec private CommandSpec spec = CommandSpec.create();
-
-    @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "a command is missing");
-    }
-}
+final class SnapshotCommand extends ParentCommand {}
