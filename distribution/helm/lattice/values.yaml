@@ -60,6 +60,9 @@ resize:
   prepareTimeoutSeconds: 240
   # How long new members may take to start and to fetch the data.
   growTimeoutSeconds: 21600
+  # A Secret with the keys username and password, with which the Jobs log in if the cluster has users.
+  # The user needs the role root.
+  loginSecretName: ""
   resources:
     requests: {cpu: 50m, memory: 256Mi}
     limits: {memory: 512Mi}

@@ -34,7 +34,16 @@ template:
           - --cert=/etc/lattice-tls/tls.crt
           - --key=/etc/lattice-tls/tls.key
           {{- end }}
+          {{- if $.Values.resize.loginSecretName }}
+          - --user=$(LOGIN_USER)
+          {{- end }}
         env:
+          {{- with $.Values.resize.loginSecretName }}
+          - name: LOGIN_USER
+            valueFrom: {secretKeyRef: {name: {{ quote . }}, key: username}}
+          - name: ETCDCTL_PASSWORD
+            valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}
+          {{- end }}
           - name: REPLICAS
             valueFrom: {configMapKeyRef: {name: {{ include "lattice.name" $ }}, key: replicas}}
           - name: LATTICE_JAVA_OPTS
