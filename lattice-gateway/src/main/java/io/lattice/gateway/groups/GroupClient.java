@@ -8,22 +8,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.proto.command.ResidenceStep;
-import io.lattice.proto.peer.DescribeGroupRequest;
-import io.lattice.proto.peer.GreetRequest;
-import io.lattice.proto.peer.GroupState;
-import io.lattice.proto.peer.GroupsGrpc;
-import io.lattice.proto.peer.NodeState;
-import io.lattice.proto.peer.StepReply;
-import io.lattice.proto.peer.StepRequest;
-import io.lattice.proto.store.Residence;
 import io.lattice.raft.ClusterLife;
-import io.lattice.statemachine.txn.Refusal;
-import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -32,7 +19,7 @@ import java.util.Objects;
 /// which all methods of that service allow.
 ///
 /// The methods block, and throw [StatusRuntimeException]. Thread-safe.
-public final class GroupClient {
+public final class GroupClient implements GroupCalls {
     private static final Duration PAUSE = Duration.ofMillis(20);
 
     private final MemberChoice members;
@@ -45,12 +32,12 @@ public final class GroupClient {
         this.local = local;
     }
 
-    /// Returns the life of the cluster whose nodes it calls.
+    @Override
     public ClusterLife life() {
         return life;
     }
 
-    /// Calls a method for a group.
+    @Override
     public <Q, A> A call(String group, MethodDescriptor<Q, A> method, Q request, Duration timeout)
             throws InterruptedException {
         Deadline deadline = Blocking.deadline(timeout);
@@ -115,79 +102,7 @@ public final class GroupClient {
         }
     }
 
-    /// Describes a group and some of its keyspaces, linearizably.
-    public GroupState describe(String group, List<Integer> keyspaces, Duration timeout)
-            throws InterruptedException {
-        DescribeGroupRequest request =
-                DescribeGroupRequest.newBuilder()
-                        .setGroup(group)
-                        .addAllKeyspaces(keyspaces)
-                        .build();
-        return call(group, GroupsGrpc.getDescribeMethod(), request, timeout);
-    }
-
-    /// Applies a step of creating, moving or erasing a keyspace.
-    ///
-    /// @throws RefusalException if the group refuses the step
-    public Residence step(String group, int keyspace, ResidenceStep step, Duration timeout)
-            throws InterruptedException {
-        StepRequest request =
-                StepRequest.newBuilder()
-                        .setGroup(group)
-                        .setKeyspace(keyspace)
-                        .setStep(step)
-                        .build();
-        StepReply reply = call(group, GroupsGrpc.getStepMethod(), request, timeout);
-        if (!reply.getRefusal().isEmpty()) {
-            throw new RefusalException(Refusal.valueOf(reply.getRefusal()));
-        }
-        return reply.getResidence();
-    }
-
-    /// Returns the states of those nodes that respond in time and belong to this life, by node id.
-    ///
-    /// @param refresh whether they first read the manifest again
-    public Map<String, NodeState> greet(
-            Collection<Manifest.Replica> nodes, boolean refresh, Duration timeout)
-            throws InterruptedException {
-        Map<String, NodeState> states =
-                greetAnyLife(nodes, GreetRequest.newBuilder().setRefresh(refresh).build(), timeout);
-        states.values().removeIf(this::isStranger);
-        return states;
-    }
-
-    /// Returns whether a node is known to belong to another life than this node.
-    public boolean isStranger(NodeState node) {
-        boolean unknown =
-                life.id().isEmpty() || (node.hasLife() && node.getLife().getId().isEmpty());
-        return !unknown && !life.admits(node.getLife());
-    }
-
-    /// Returns the states of those nodes that respond in time, by node id.
-    public Map<String, NodeState> greetAnyLife(
-            Collection<Manifest.Replica> nodes, GreetRequest request, Duration timeout)
-            throws InterruptedException {
-        CallOptions timed = CallOptions.DEFAULT.withDeadline(Blocking.deadline(timeout));
-        // A node that has just started must not miss a change because the last connection to it
-        // failed.
-        CallOptions options = request.getRefresh() ? timed.withWaitForReady() : timed;
-        Map<String, NodeState> states = new HashMap<>();
-        MethodDescriptor<GreetRequest, NodeState> method =
-                request.getRemembered()
-                        ? GroupsGrpc.getRecallMethod()
-                        : GroupsGrpc.getGreetMethod();
-        callAll(nodes, method, request, options)
-                .forEach((node, state) -> {
-                    if (state.getNodeId().equals(node.nodeId())) {
-                        states.put(node.nodeId(), state);
-                    }
-                });
-        return states;
-    }
-
-    /// Calls a method on several nodes at once, and returns the responses of those that succeed.
-    ///
-    /// @param options must have a deadline
+    @Override
     public <Q, A> Map<Manifest.Replica, A> callAll(
             Collection<Manifest.Replica> nodes,
             MethodDescriptor<Q, A> method,

@@ -10,6 +10,7 @@ import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.HashCopyRequest;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
+import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.peer.StepReply;
 import io.lattice.proto.peer.StepRequest;
 import io.lattice.proto.store.Residence;
@@ -124,19 +125,25 @@ public final class GroupHandlers {
             }
         }
         for (int id : request.getKeyspacesList()) {
-            Keyspace keyspace = group.keyspace(id);
-            int leases = store.leaseCount(id);
-            boolean used = !keyspace.isUnused() || keyspace.isArriving() || leases > 0;
-            state.addKeyspacesBuilder()
-                    .setResidence(keyspace.residence())
-                    .setRevision(keyspace.revision())
-                    .setStoredBytes(used ? store.keyspaceBytes(id, true) : 0)
-                    .setLeases(leases)
-                    .setUsed(used)
-                    .setBackupTimeline(keyspace.backup().getTimeline())
-                    .setBackupRevision(keyspace.backup().getRevision());
+            state.addKeyspaces(stateOf(store, group.keyspace(id)));
         }
         return state.build();
+    }
+
+    /// Describes a keyspace of a store.
+    public static KeyspaceState stateOf(StateStore store, Keyspace keyspace) {
+        int id = keyspace.id();
+        int leases = store.leaseCount(id);
+        boolean used = !keyspace.isUnused() || keyspace.isArriving() || leases > 0;
+        return KeyspaceState.newBuilder()
+                .setResidence(keyspace.residence())
+                .setRevision(keyspace.revision())
+                .setStoredBytes(used ? store.keyspaceBytes(id, true) : 0)
+                .setLeases(leases)
+                .setUsed(used)
+                .setBackupTimeline(keyspace.backup().getTimeline())
+                .setBackupRevision(keyspace.backup().getRevision())
+                .build();
     }
 
     private HashReply hash(HashCopyRequest request, Deadline deadline) throws InterruptedException {

@@ -11,7 +11,7 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.manifest.AccessDocument;
@@ -54,7 +54,7 @@ public final class ClusterCatalog {
     private static final int PROBLEMS_MAX = 5;
 
     private final CatalogStore store;
-    private final GroupClient groups;
+    private final GroupCalls groups;
     private final AccessEdits access;
     private final FormerNames former;
 
@@ -72,7 +72,7 @@ public final class ClusterCatalog {
     }
 
     public ClusterCatalog(
-            CatalogStore store, GroupClient groups, AccessEdits access, FormerNames former) {
+            CatalogStore store, GroupCalls groups, AccessEdits access, FormerNames former) {
         this.former = former;
         this.access = access;
         this.store = store;

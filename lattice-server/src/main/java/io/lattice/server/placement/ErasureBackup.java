@@ -4,7 +4,7 @@ import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.KeyspaceState;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /// A backup that is away must not prevent an erasure, so all failures of the backup become warnings.
 record ErasureBackup(
         ClusterCatalog catalog,
-        GroupClient groups,
+        GroupCalls groups,
         ErasureRecorder erasures,
         String tenant,
         String group) {

@@ -7,7 +7,7 @@ import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.store.Move;
@@ -73,7 +73,7 @@ public final class GroupMoves implements AutoCloseable {
     public record Source(
             String name,
             GroupHandle group,
-            GroupClient groups,
+            GroupCalls groups,
             ClusterCatalog catalog,
             IntPredicate overQuota) {
         /// Applies a step through this node's member, whose store shows the step afterwards.

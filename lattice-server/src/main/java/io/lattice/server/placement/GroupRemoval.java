@@ -5,7 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.admin.RemoveGroupRequest;
 import io.lattice.proto.admin.RemoveGroupResponse;
 import io.lattice.proto.admin.TenantStatus;
@@ -25,7 +25,7 @@ import java.util.TreeSet;
 /// Removes a group from the catalog. The tenants of a lost group keep their documents and are placed
 /// in another group at a new epoch. That group has no record of them, so they serve nobody until they
 /// are restored. The nodes close the group when they see the change, and keep its files.
-record GroupRemoval(ClusterCatalog catalog, GroupClient groups, RemoveGroupRequest request) {
+record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupRequest request) {
     private static final int NAMED_TENANTS_MAX = 10;
 
     RemoveGroupResponse run() throws InterruptedException {

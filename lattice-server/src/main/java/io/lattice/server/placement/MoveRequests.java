@@ -6,7 +6,7 @@ import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Route;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.manifest.TenantDocument;
@@ -32,10 +32,10 @@ public final class MoveRequests {
     private static final long RESERVE_BYTES = 256 << 20;
 
     private final ClusterCatalog catalog;
-    private final GroupClient groups;
+    private final GroupCalls groups;
     private final TenantListing listing;
 
-    public MoveRequests(ClusterCatalog catalog, GroupClient groups) {
+    public MoveRequests(ClusterCatalog catalog, GroupCalls groups) {
         this.catalog = catalog;
         this.groups = groups;
         this.listing = new TenantListing(catalog);

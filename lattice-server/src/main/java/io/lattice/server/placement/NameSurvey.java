@@ -32,6 +32,13 @@ record NameSurvey(String name, SortedMap<String, KeyspaceState> groups) {
         return Objects.requireNonNull(groups.get(group)).getResidence();
     }
 
+    /// Returns the groups of a catalog that have not responded.
+    List<String> silentGroups(CatalogStore.Version read) {
+        return read.draft().groupNames().stream()
+                .filter(group -> !groups.containsKey(group))
+                .toList();
+    }
+
     /// Returns the data that belongs to a group.
     List<TenantCopy> copies() {
         return copies(Keyspace::isResident);

@@ -3,7 +3,7 @@ package io.lattice.server.placement;
 import io.grpc.Status;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.admin.AddNodeRequest;
 import io.lattice.proto.admin.ClusterStatus;
 import io.lattice.proto.admin.CreateGroupRequest;
@@ -40,9 +40,9 @@ public final class NodeChanges {
     private static final int VOTERS_MAX = 9;
 
     private final ClusterCatalog catalog;
-    private final GroupClient groups;
+    private final GroupCalls groups;
 
-    public NodeChanges(ClusterCatalog catalog, GroupClient groups) {
+    public NodeChanges(ClusterCatalog catalog, GroupCalls groups) {
         this.catalog = catalog;
         this.groups = groups;
     }

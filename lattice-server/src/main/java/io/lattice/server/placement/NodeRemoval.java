@@ -3,7 +3,7 @@ package io.lattice.server.placement;
 import io.grpc.Status;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.NodeDocument;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// A group without a document, whose members agree on their list themselves, is left alone.
 ///
 /// @param to the node that replaces it, or empty to choose one for each group
-record NodeRemoval(ClusterCatalog catalog, GroupClient groups, String id, String to) {
+record NodeRemoval(ClusterCatalog catalog, GroupCalls groups, String id, String to) {
     static boolean isLeaving(DocumentDraft documents, String nodeId) {
         NodeDocument node = documents.nodes().get(nodeId);
         return node != null && node.getLeavingCount() > 0;

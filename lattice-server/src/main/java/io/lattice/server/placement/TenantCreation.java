@@ -6,7 +6,7 @@ import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.admin.CreateTenantRequest;
 import io.lattice.proto.admin.TenantCopy;
@@ -39,10 +39,10 @@ public final class TenantCreation {
     private static final String ALLOWED = "a tenant in a group that has a majority";
 
     private final ClusterCatalog catalog;
-    private final GroupClient groups;
+    private final GroupCalls groups;
     private final TenantListing listing;
 
-    public TenantCreation(ClusterCatalog catalog, GroupClient groups) {
+    public TenantCreation(ClusterCatalog catalog, GroupCalls groups) {
         this.catalog = catalog;
         this.groups = groups;
         this.listing = new TenantListing(catalog);
@@ -101,6 +101,7 @@ public final class TenantCreation {
         }
         NameSurvey found = NameSurvey.of(name, states, 0);
         List<TenantCopy> copies = found.copies();
+        requireCertainCopy(request, read, found, copies);
         if (!copies.isEmpty()) {
             ClusterCatalog.requireUsableName(read, name);
             if (!request.getKeepData()) {
@@ -116,7 +117,13 @@ public final class TenantCreation {
         String group = copies.isEmpty() ? wanted : chosen(request, copies).getGroup();
         GroupHandlers.requireUpgraded(
                 group, Objects.requireNonNull(states.get(group)).getFeatureLevel());
-        boolean identified = catalog.hasIdentities(read);
+        // Data with an id shows that the silent groups knew ids too. Without a new id, the call
+        // could not be repeated until they respond.
+        Set<String> excused =
+                copies.stream().allMatch(copy -> copy.getTenantId().isEmpty())
+                        ? Set.of()
+                        : Set.copyOf(found.silentGroups(read));
+        boolean identified = catalog.obstacleToIdentities(read, excused) == null;
         catalog.endMove(found, group);
         Set<TenantDocument> proposed = new HashSet<>();
         ManifestDocuments stored =
@@ -159,6 +166,27 @@ public final class TenantCreation {
                 .orElse(documents.groupNames().getFirst());
     }
 
+    /// Checks that the data that a request is to keep cannot be in a silent group. The tenant would otherwise begin empty or
+    /// with an older copy, and its data would count as stale from then on.
+    private static void requireCertainCopy(
+            CreateTenantRequest request,
+            CatalogStore.Version read,
+            NameSurvey found,
+            List<TenantCopy> copies) {
+        List<String> silent = found.silentGroups(read);
+        if (request.getKeepData()
+                && !silent.isEmpty()
+                && copies.stream().noneMatch(copy -> copy.getGroup().equals(request.getGroup()))) {
+            // The client repeats such a call for a few seconds, which outlasts an election.
+            throw ClusterCatalog.refusal(
+                    Status.UNAVAILABLE,
+                    "found no response from group %s, which may have the data of %s; allowed --keep-data once all groups respond, or with a --group that responds and has such data"
+                            .formatted(
+                                    String.join(", ", silent),
+                                    ClusterCatalog.quote(request.getName())));
+        }
+    }
+
     /// Returns the copy in the group that a request names, or else the only one.
     private static TenantCopy chosen(CreateTenantRequest request, List<TenantCopy> copies) {
         List<TenantCopy> named =
@@ -190,6 +218,9 @@ public final class TenantCreation {
                 catalog.locate(known, catalog.survey(read, name, known.getGroup(), ALLOWED));
         if (known.getErasing() && where.foreign().isEmpty()) {
             throw inUse(name);
+        }
+        if (!where.isInPlace()) {
+            requireCertainCopy(request, read, where.found(), where.copies());
         }
         if (request.getKeepData() && !where.copies().isEmpty()) {
             return takeOver(request, known, read, where);

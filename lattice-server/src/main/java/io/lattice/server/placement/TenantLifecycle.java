@@ -4,7 +4,7 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
 import io.lattice.proto.admin.TenantCopy;
@@ -32,14 +32,14 @@ public final class TenantLifecycle {
     private static final Duration ERASE_TIME = Duration.ofSeconds(3);
 
     private final ClusterCatalog catalog;
-    private final GroupClient groups;
+    private final GroupCalls groups;
     private final TenantListing listing;
     private final ErasureRecorder erasures;
     private final String defaultTenant;
 
     public TenantLifecycle(
             ClusterCatalog catalog,
-            GroupClient groups,
+            GroupCalls groups,
             ErasureRecorder erasures,
             String defaultTenant) {
         this.catalog = catalog;
@@ -102,7 +102,7 @@ public final class TenantLifecycle {
         if (known == null && found.copies().isEmpty() && found.wasUsed()) {
             return EraseTenantResponse.newBuilder()
                     .setDone(true)
-                    .addAllUncheckedGroups(unchecked(read, found))
+                    .addAllUncheckedGroups(found.silentGroups(read))
                     .build();
         }
         TenantDocument document =
@@ -126,13 +126,7 @@ public final class TenantLifecycle {
             }
         }
         var _ = catalog.change((draft, _) -> draft.tenants().remove(name, document));
-        return response.setDone(true).addAllUncheckedGroups(unchecked(read, found)).build();
-    }
-
-    private static List<String> unchecked(CatalogStore.Version read, NameSurvey found) {
-        return read.draft().groupNames().stream()
-                .filter(group -> !found.groups().containsKey(group))
-                .toList();
+        return response.setDone(true).addAllUncheckedGroups(found.silentGroups(read)).build();
     }
 
     /// Erases a keyspace, and returns whether that was finished in time. The group's leader erases the rest.
