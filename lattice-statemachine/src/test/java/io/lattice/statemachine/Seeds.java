@@ -5,6 +5,9 @@ import java.util.stream.LongStream;
 /// Which random histories the models play. `-Dmodel.seed=N` plays one again, `-Dmodel.seeds=N` plays that many, and
 /// `-Dmodel.first=N` begins with that one: `make test` derives it from the commit, so that each tries others, and always the same.
 public final class Seeds {
+    /// The tag of tests that play two histories in `make test`, and their usual number in `make test-faults`.
+    public static final String MODEL = "model";
+
     private Seeds() {}
 
     /// The seeds of one test.

@@ -37,12 +37,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Imports through the log: they are exact, may be repeated, and keep clients out until they end.
+@Tag(Seeds.MODEL)
 class ImportTest {
 
     private static final ImportStep.Builder ARRIVE =

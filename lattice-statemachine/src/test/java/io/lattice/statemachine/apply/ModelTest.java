@@ -25,12 +25,13 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Random histories, checked step by step against [ReferenceKeyspace]. [Seeds] has how to play one again.
-final class ModelTest {
+final @Tag(Seeds.MODEL) class ModelTest {
     private static final int STEPS = 150;
 
     @TempDir Path root;

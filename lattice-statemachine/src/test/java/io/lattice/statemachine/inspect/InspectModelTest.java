@@ -34,13 +34,14 @@ import java.util.Random;
 import java.util.function.BiFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Random histories with binary keys, compactions and unfinished sweeps. Pages end at random, and the store goes on between
 /// them. [Seeds] has how to play one again.
-final class InspectModelTest {
+final @Tag(Seeds.MODEL) class InspectModelTest {
     private static final int STEPS = 120;
     private static final int KEYSPACE = 1;
     private static final List<ByteString> NAMES =

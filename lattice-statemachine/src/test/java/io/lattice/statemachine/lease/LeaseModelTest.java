@@ -23,13 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Random histories of leases and keys, with restarts and crashes, step by step against [ReferenceLeases].
 /// [Seeds] has how to play one again.
-final class LeaseModelTest {
+final @Tag(Seeds.MODEL) class LeaseModelTest {
     private static final int STEPS = 150;
     private static final String[] KEYS = {"a", "b", "c", "d", "e", "f", "g", "a\0", "ab"};
 

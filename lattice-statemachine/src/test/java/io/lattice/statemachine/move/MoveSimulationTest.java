@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// A seeded simulation of moves among three groups. Steps are lost, late and repeated, movers
 /// overlap, stores crash, and clients write and compact between any two steps. [Seeds] says how to
 /// play one again.
+@Tag(Seeds.MODEL)
 class MoveSimulationTest {
     private static final int GROUPS = 3;
     private static final int MOVES = 8;

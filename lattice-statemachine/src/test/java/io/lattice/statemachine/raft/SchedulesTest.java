@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Replicas that have one log store the same, byte for byte, and give the same answers as one that applies it without a break:
 /// whenever they restart, crash or get another's snapshot, whatever memory they have, and if they go on with what the first
 /// version of Lattice left. [Seeds] has how to play one again.
-final class SchedulesTest {
+final @Tag(Seeds.MODEL) class SchedulesTest {
     private static final int ENTRIES = 50;
     private static final int REPLICAS = 2;
 

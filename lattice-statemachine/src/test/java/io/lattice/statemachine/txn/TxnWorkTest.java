@@ -33,13 +33,14 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// What transactions cost while they are applied, and how that is estimated.
-final class TxnWorkTest {
+final @Tag(Seeds.MODEL) class TxnWorkTest {
     private static final int KEYS = 3_000;
     private static final long LIMIT = 10_000;
 

@@ -20,11 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Backs up random histories with compactions, sweeps and crashes, and restores every revision.
+@Tag(Seeds.MODEL)
 class RestoreModelTest {
 
     private static final RangeRequest ALL = range("\0", "\0");
