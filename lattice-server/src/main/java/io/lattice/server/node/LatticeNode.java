@@ -17,7 +17,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One running Lattice node. [NodeStart] defines the order in which its parts start, and [#stop] the
+/// One running Lattice node. [StartSteps] defines the order in which its parts start, and [#stop] the
 /// order in which they stop. An instance is started and stopped once.
 public final class LatticeNode {
     private static final Logger LOG = LoggerFactory.getLogger(LatticeNode.class);
@@ -60,7 +60,7 @@ public final class LatticeNode {
             throws IOException, InterruptedException {
         try (Rollback rollback = new Rollback()) {
             rollback.undoBy(sockets::close);
-            NodeParts parts = new NodeStart(named(config), rollback).run(sockets, answers);
+            NodeParts parts = new StartSteps(named(config), rollback).run(sockets, answers);
             rollback.cancel();
             LatticeNode node = new LatticeNode(parts);
             node.announce(sockets);

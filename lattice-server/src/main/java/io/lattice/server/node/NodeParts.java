@@ -8,7 +8,7 @@ import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.catalog.Manifests;
 import org.jspecify.annotations.Nullable;
 
-/// The parts of a running node, which [NodeStart] has opened and [LatticeNode] stops.
+/// The parts of a running node, which [StartSteps] has opened and [LatticeNode] stops.
 ///
 /// @param backup null if no backup is configured
 record NodeParts(

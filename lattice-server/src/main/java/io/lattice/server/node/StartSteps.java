@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 
 /// The steps that start a node. Each step registers what it opens with a [Rollback], so that a failed
 /// start leaves no port, lock or thread behind. An instance runs once, on one thread.
-final class NodeStart {
+final class StartSteps {
     private final OpenFiles files = OpenFiles.ofProcess();
     private final ClusterLife life = new ClusterLife();
     private final LatticeConfig config;
     private final Rollback rollback;
 
-    NodeStart(LatticeConfig config, Rollback rollback) {
+    StartSteps(LatticeConfig config, Rollback rollback) {
         this.config = config;
         this.rollback = rollback;
     }
