@@ -88,8 +88,7 @@ class RecoveryPagesTest {
             setUpStandby(site.second, PROD);
         }
         first = site.first();
-        site.production()
-                .forEach(host -> host.run("rm -rf /var/lib/lattice.old /var/lib/lattice/*.old"));
+        site.production().forEach(host -> host.run("rm -rf /var/lib/lattice/*.old"));
         site.write();
     }
 
