@@ -1,8 +1,16 @@
-"""Compares the rounds of etcd and Lattice, and prints them as a Markdown table."""
+"""Reduces rounds to medians and spreads, and compares those of etcd and Lattice in a Markdown table."""
 
 import dataclasses
 import statistics
 from collections.abc import Sequence
+from typing import TypedDict
+
+
+class Figure(TypedDict):
+    """The rounds of one measurement. The spread is the distance between the extremes, divided by the median."""
+
+    median: float
+    spread: float
 
 
 @dataclasses.dataclass
@@ -23,10 +31,20 @@ class Row:
         return statistics.median(ours / theirs for ours, theirs in zip(self.lattice, self.etcd, strict=True))
 
 
+def figure_of(values: Sequence[float]) -> Figure:
+    median = statistics.median(values)
+    return {"median": median, "spread": (max(values) - min(values)) / median if median else 0.0}
+
+
+def aligned(figure: Figure, divisor: float, digits: int) -> str:
+    """Returns the median and half the spread, for a column of plain text."""
+    return f"{figure['median'] / divisor:,.{digits}f} ±{figure['spread'] * 50:3.0f} %"
+
+
 def with_spread(values: Sequence[float], unit: str) -> str:
     """Returns the median, and half the distance between the extremes as a percentage of it."""
-    median = statistics.median(values)
-    spread = 50 * (max(values) - min(values)) / median
+    figure = figure_of(values)
+    median, spread = figure["median"], 50 * figure["spread"]
     return f"{median:,.{0 if median >= 100 else 1 if median >= 10 else 2}f} {unit} ±{spread:.0f} %"
 
 

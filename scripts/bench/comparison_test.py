@@ -12,3 +12,6 @@ class ComparisonTest(unittest.TestCase):
 
         self.assertEqual(comparison.table([row]).splitlines()[-1],
                          "| put | 3.00 ms ±33 % | 2.00 ms ±29975 % | 0.50 | 1.0 |")
+
+    def test_a_median_of_zero_has_no_spread(self) -> None:
+        self.assertEqual(comparison.with_spread([0, 0, 1], "ms"), "0.00 ms ±0 %")

@@ -3,6 +3,7 @@
 import statistics
 
 import report
+from comparison import aligned
 
 # What an idle node holds: name -> (title, unit, digits).
 HOLDINGS = {
@@ -45,8 +46,8 @@ def throughput_table(summary):
     for groups, figures in summary.items():
         leaders = ", ".join("/".join(map(str, nodes)) for nodes in figures["leaders"])
         lines.append(
-            f"{groups:>6}{with_spread(figures['throughput_per_s'], 1, 0):>18}{with_spread(figures['p50_us'], 1000, 2):>17}"
-            f"{with_spread(figures['p99_us'], 1000, 2):>17}{with_spread(figures['server_cpu_us_per_op'], 1, 1):>20}"
+            f"{groups:>6}{aligned(figures['throughput_per_s'], 1, 0):>18}{aligned(figures['p50_us'], 1000, 2):>17}"
+            f"{aligned(figures['p99_us'], 1000, 2):>17}{aligned(figures['server_cpu_us_per_op'], 1, 1):>20}"
             f"{figures['client_cpu_us_per_op']['median']:>15.1f}  {leaders}"
             + (f"  {figures['errors']} errors" if figures["errors"] else ""))
     for groups, figures in summary.items():
@@ -56,10 +57,6 @@ def throughput_table(summary):
         if parts:
             lines.append(f"of a put with {groups} group{'s' if groups > 1 else ''}: {', '.join(parts)}")
     return "\n".join(lines)
-
-
-def with_spread(figure, unit, digits):
-    return f"{figure['median'] / unit:,.{digits}f} ±{figure['spread'] * 50:3.0f} %"
 
 
 def machines_table(summary, cores):

@@ -1,6 +1,6 @@
 """Medians, bars and the table."""
 
-import statistics
+from comparison import aligned, figure_of
 
 # The bars: (row, metric, most that Lattice's median may be, as a multiple of etcd's).
 BARS = (
@@ -47,13 +47,10 @@ def line_of(row, result):
 
 
 def summarise(results):
-    """{row: {"unit", "sides": {side: {metric: {"median", "spread"}}}, "ratios": {metric: lattice / etcd}}}
-
-    The spread is (largest - smallest) / median over the rounds.
-    """
+    """{row: {"unit", "sides": {side: {metric: {"median", "spread"}}}, "ratios": {metric: lattice / etcd}}}"""
     summary = {}
     for row, sides in results.items():
-        figures = {side: {metric: _median_and_spread([value_of(one, metric) for one in rounds]) for metric in METRICS}
+        figures = {side: {metric: figure_of([value_of(one, metric) for one in rounds]) for metric in METRICS}
                    for side, rounds in sides.items()}
         for side, rounds in sides.items():
             for count in ("errors", "misses"):
@@ -64,11 +61,6 @@ def summarise(results):
                       for metric in METRICS}
         summary[row] = {"unit": unit_of(row), "sides": figures, "ratios": ratios}
     return summary
-
-
-def _median_and_spread(values):
-    median = statistics.median(values)
-    return {"median": median, "spread": (max(values) - min(values)) / median if median else 0.0}
 
 
 def judge(summary):
@@ -100,8 +92,8 @@ def table(facts, versions, summary, bars, rounds, seconds):
         for side, figures in entry["sides"].items():
             lines.append(
                 f"{row:<27}{side:<9}"
-                f"{_with_spread(figures['throughput_per_s'], 1, 0):>20}{_with_spread(figures['p50_us'], 1000, 2):>17}"
-                f"{_with_spread(figures['p99_us'], 1000, 2):>17}{_with_spread(figures['server_cpu_us_per_op'], 1, 1):>22}"
+                f"{aligned(figures['throughput_per_s'], 1, 0):>20}{aligned(figures['p50_us'], 1000, 2):>17}"
+                f"{aligned(figures['p99_us'], 1000, 2):>17}{aligned(figures['server_cpu_us_per_op'], 1, 1):>22}"
                 f"{figures['client_cpu_us_per_op']['median']:>14.1f}{_trouble(figures)}")
         if entry["ratios"]:
             ratios = entry["ratios"]
@@ -113,10 +105,6 @@ def table(facts, versions, summary, bars, rounds, seconds):
         lines.append(f"{'pass' if bar['pass'] else 'FAIL'}  {bar['row']}: {what} is {bar['ratio']:.2f} times etcd's, "
                      f"the bar is {bar['most']:.2f}")
     return "\n".join(lines)
-
-
-def _with_spread(figure, unit, digits):
-    return f"{figure['median'] / unit:,.{digits}f} ±{figure['spread'] * 50:3.0f} %"
 
 
 def _trouble(figures):
