@@ -14,15 +14,13 @@ import urllib.request
 from collections.abc import Iterator
 
 import certificates
+import node_process
 import placement
+from node_process import ClusterError as ClusterError
+from node_process import NodeProcess
 
 NODES = ("n1", "n2", "n3")
 START_SECONDS = 60
-STOP_SECONDS = 20
-
-
-class ClusterError(Exception):
-    """A cluster can't be started or measured; the text says why."""
 
 
 class EtcdCluster:
@@ -47,22 +45,17 @@ class EtcdCluster:
         self._directory.mkdir(parents=True)
         if self.client_files:
             self._make_certificates()
-        for number, port in enumerate(self._ports):
+        for node, port in zip(self._nodes, self._ports):
             require_free(port)
-            self._servers.append(self._launch(number))
+            self._servers.append(NodeProcess(f"etcd {node}", self._command(node, port), self._directory / f"{node}.log",
+                                             own_session=True))
         self._wait_until_ready()
-
-    def _launch(self, number):
-        # In a session of its own, as scripts/cluster does it for Lattice's: see shared_sessions.
-        return subprocess.Popen(self._command(self._nodes[number], self._ports[number]), stdin=subprocess.DEVNULL,
-                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
 
     def restart(self, number: int) -> float:
         """Kills a node and starts it again; returns the seconds from its start until it is healthy."""
         self._servers[number].kill()
-        self._servers[number].wait()
         began = time.monotonic()
-        self._servers[number] = self._launch(number)
+        self._servers[number].start()
         self._wait_until_ready()
         return time.monotonic() - began
 
@@ -74,13 +67,9 @@ class EtcdCluster:
 
     def _wait_until_ready(self):
         """Waits until every node says that it is healthy, which takes a leader."""
-        deadline = time.monotonic() + START_SECONDS
         for node, endpoint in zip(self._nodes, self.endpoints):
-            while not is_healthy(endpoint, self.client_files):
-                self._require_running()
-                if time.monotonic() > deadline:
-                    raise ClusterError(f"etcd {node} isn't healthy after {START_SECONDS} s; see {self._directory / node}.log")
-                time.sleep(0.1)
+            node_process.wait_until(self._servers, f"etcd {node} isn't healthy",
+                                    lambda: is_healthy(endpoint, self.client_files), START_SECONDS)
 
     def _command(self, node, port):
         scheme = "https" if self.client_files else "http"
@@ -91,7 +80,7 @@ class EtcdCluster:
             f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
             f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
             f"--initial-cluster={peers}", "--initial-cluster-state=new", "--initial-cluster-token=bench",
-            f"--quota-backend-bytes={self._quota_bytes}", f"--log-outputs={self._directory / node}.log",
+            f"--quota-backend-bytes={self._quota_bytes}",
             *(self._tls_flags() if self.client_files else ()),
         ]
 
@@ -102,21 +91,15 @@ class EtcdCluster:
             yield f"--{prefix}trusted-ca-file={self._tls / 'ca.crt'}"
             yield f"--{prefix}client-cert-auth"
 
-    def _require_running(self):
-        for node, server in zip(self._nodes, self._servers):
-            if server.poll() is not None:
-                raise ClusterError(f"etcd {node} ended with {server.returncode}; see {self._directory / node}.log")
-
     def pids(self) -> list[int]:
-        self._require_running()
-        return [server.pid for server in self._servers]
+        return [server.pid() for server in self._servers]
 
     def version(self):
         answer = subprocess.run([self._binary, "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout
         return "etcd " + answer.splitlines()[0].rsplit(" ", 1)[-1]
 
     def stop(self, keep: bool) -> None:
-        end(self._servers)
+        node_process.stop(self._servers)
         self._servers = []
         if not keep:
             shutil.rmtree(self._directory, ignore_errors=True)
@@ -235,9 +218,7 @@ class PlacedCluster:
         configuration = folder / "lattice.toml"
         configuration.write_text(placement.configuration(node, port, self._control_plane.endpoints[0]) + self._extra,
                                  encoding="utf-8")
-        with (folder / "lattice.log").open("w", encoding="utf-8") as log:
-            return subprocess.Popen([self._program, "start", "--config", configuration], stdin=subprocess.DEVNULL, stdout=log,
-                                    stderr=log, start_new_session=True)
+        return NodeProcess(node, [self._program, "start", "--config", configuration], folder / "lattice.log", own_session=True)
 
     def await_leaders(self, seconds):
         """Waits until each node knows the leader of each group; returns of how many each knows it at last."""
@@ -258,16 +239,13 @@ class PlacedCluster:
         return [text_of(f"http://127.0.0.1:{port + 2}/metrics") for port in self.ports]
 
     def pids(self) -> list[int]:
-        for node, server in zip(self._nodes, self._servers):
-            if server.poll() is not None:
-                raise ClusterError(f"{node} ended with {server.returncode}; see {self._directory / node / 'lattice.log'}")
-        return [server.pid for server in self._servers]
+        return [server.pid() for server in self._servers]
 
     def version(self):
         return version_of(self._program)
 
     def stop(self, keep: bool) -> None:
-        end(self._servers)
+        node_process.stop(self._servers)
         self._servers = []
         self._control_plane.stop(keep)
         if not keep:
@@ -293,17 +271,6 @@ def version_of(program):
     except (OSError, subprocess.CalledProcessError) as error:
         raise ClusterError(f"{program} version: {error}") from error
     return " ".join(answer.stdout.split())
-
-
-def end(servers) -> None:
-    for server in servers:
-        server.terminate()
-    for server in servers:
-        try:
-            server.wait(STOP_SECONDS)
-        except subprocess.TimeoutExpired:
-            server.kill()
-            server.wait()
 
 
 def put(endpoint, key, value):

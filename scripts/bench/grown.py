@@ -5,12 +5,11 @@ import json
 import pathlib
 import shutil
 import subprocess
-import time
-from collections.abc import Callable
 from typing import Any
 
 import clusters
 import namespaces
+import node_process
 
 GROUPS = {"g1": ("n1", "n2", "n3"), "g2": ("n4", "n5", "n6"), "g3": ("n2", "n4", "n6")}
 FOUNDERS = GROUPS["g1"]
@@ -21,7 +20,6 @@ RAFT_PORT = 2380
 MEMORY_BYTES = 2 << 30
 START_SECONDS = 120
 MOVE_SECONDS = 1800
-POLL_SECONDS = 0.1
 
 Json = dict[str, Any]
 
@@ -33,7 +31,7 @@ class GrownCluster:
         self._program = distribution / "bin" / "lattice"
         self._directory = directory
         self._hosts: dict[str, namespaces.Host] = {}
-        self._servers: dict[str, subprocess.Popen[bytes]] = {}
+        self._servers: list[node_process.NodeProcess] = []
 
     def start(self) -> None:
         """Returns when all groups can take tenants."""
@@ -51,10 +49,10 @@ class GrownCluster:
         self._await_all("groups", "ready", len(GROUPS))
 
     def stop(self, keep: bool) -> None:
-        clusters.end(list(self._servers.values()))
+        node_process.stop(self._servers)
         for host in self._hosts.values():
             host.close()
-        self._servers, self._hosts = {}, {}
+        self._servers, self._hosts = [], {}
         if not keep:
             shutil.rmtree(self._directory, ignore_errors=True)
 
@@ -62,10 +60,7 @@ class GrownCluster:
         return [f"{self._hosts[node].address}:{CLIENT_PORT}" for node in nodes]
 
     def pids(self) -> list[int]:
-        for node, server in self._servers.items():
-            if server.poll() is not None:
-                raise clusters.ClusterError(f"{node} ended with {server.returncode}")
-        return [server.pid for server in self._servers.values()]
+        return [server.pid() for server in self._servers]
 
     def admin(self, call: str, **request: object) -> Json:
         """Calls the service `Admin` on the first node, as JSON."""
@@ -93,8 +88,8 @@ class GrownCluster:
     def move(self, tenant: str, group: str) -> None:
         """Returns when the tenant has arrived, and its old group has dropped it."""
         self.admin("tenant/move", name=tenant, to=group)
-        self._await(f"the move of {tenant} has not ended", MOVE_SECONDS,
-                    lambda: not self._document(tenant).get("move_to"))
+        node_process.wait_until(self._servers, f"the move of {tenant} has not ended",
+                                lambda: not self._document(tenant).get("move_to"), MOVE_SECONDS)
         document = self._document(tenant)
         if document["group"] != group:
             raise clusters.ClusterError(f"the move of {tenant} has failed: {document.get('move_failure')}")
@@ -111,24 +106,14 @@ class GrownCluster:
             except clusters.ClusterError:
                 return False  # The first node is still starting.
 
-        self._await(f"not all {kind} are {quality}", START_SECONDS, reached)
-
-    def _await(self, failure: str, seconds: int, condition: Callable[[], bool]) -> None:
-        deadline = time.monotonic() + seconds
-        while not condition():
-            self.pids()
-            if time.monotonic() > deadline:
-                raise clusters.ClusterError(f"{failure} after {seconds} s")
-            time.sleep(POLL_SECONDS)
+        node_process.wait_until(self._servers, f"not all {kind} are {quality}", reached, START_SECONDS)
 
     def _launch(self, node: str) -> None:
         folder = self._directory / node
         folder.mkdir(parents=True)
         (folder / "lattice.toml").write_text(self._configuration(node), encoding="utf-8")
         command = [*self._hosts[node].prefix, str(self._program), "start", "--config", str(folder / "lattice.toml")]
-        with (folder / "lattice.log").open("w", encoding="utf-8") as log:
-            self._servers[node] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                                   start_new_session=True)
+        self._servers.append(node_process.NodeProcess(node, command, folder / "lattice.log", own_session=True))
 
     def _raft_address(self, node: str) -> str:
         return f"{self._hosts[node].address}:{RAFT_PORT}"
