@@ -3,12 +3,14 @@ package io.lattice.cli.client;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
+import io.lattice.cp.client.CallFailures;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.BackupStatusResponse;
@@ -66,6 +68,10 @@ public final class EtcdClient implements AutoCloseable {
     private static final long CALL_SECONDS = 20;
     private static final long SNAPSHOT_HOURS = 6;
     private static final long PAUSE_MS = 200;
+    private static final long CONNECTION_POLL_MS = 5;
+
+    /// How long the current endpoint may take to connect before the others are tried too.
+    private static final long HEAD_START_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /// The retry timeout before the first response. It is short so that a wrong address is reported
     /// quickly. Later retries last longer, because the cluster may be restarting.
@@ -242,6 +248,7 @@ public final class EtcdClient implements AutoCloseable {
     private <T> T call(Function<Channel, T> request) throws IOException, InterruptedException {
         long began = System.nanoTime();
         while (true) {
+            passOverHungEndpoint();
             int tried = current;
             try {
                 T answer = request.apply(authorized(channels.get(tried), true));
@@ -257,6 +264,37 @@ public final class EtcdClient implements AutoCloseable {
                 leave(tried);
             }
             Thread.sleep(PAUSE_MS);
+        }
+    }
+
+    /// Switches to another endpoint if it connects while the current one neither connects nor fails. A call
+    /// to a frozen process would otherwise use up the whole time for retries.
+    private void passOverHungEndpoint() throws InterruptedException {
+        long began = System.nanoTime();
+        long waited = 0;
+        while (channels.size() > 1
+                && isConnecting(channels.get(current))
+                && waited < FIRST_PATIENCE_NANOS) {
+            if (waited >= HEAD_START_NANOS) {
+                switchToConnectedEndpoint();
+            }
+            Thread.sleep(CONNECTION_POLL_MS);
+            waited = System.nanoTime() - began;
+        }
+    }
+
+    private static boolean isConnecting(ManagedChannel channel) {
+        ConnectivityState state = channel.getState(true);
+        return state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING;
+    }
+
+    private void switchToConnectedEndpoint() {
+        for (int i = 0; i < channels.size(); i++) {
+            if (channels.get(i).getState(true) == ConnectivityState.READY) {
+                token = null;
+                current = i;
+                return;
+            }
         }
     }
 
@@ -335,16 +373,8 @@ public final class EtcdClient implements AutoCloseable {
     }
 
     public EtcdException failure(Status status, @Nullable Throwable cause) {
-        Throwable below = status.getCause();
         return new EtcdException(
-                address.name()
-                        + ": "
-                        + status.getCode()
-                        + ": "
-                        + status.getDescription()
-                        + (below == null ? "" : " (" + below.getMessage() + ")"),
-                status,
-                cause);
+                address.name() + ": " + CallFailures.describe(status), status, cause);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.lattice.cli.client;
 
 import io.grpc.Status;
+import io.lattice.cp.client.CallFailures;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -70,7 +71,7 @@ public final class EtcdException extends IOException {
             default ->
                     below instanceof ConnectException
                             ? "the connection has failed"
-                            : reason() + (below == null ? "" : " (" + below.getMessage() + ")");
+                            : CallFailures.reason(status).replaceFirst("^lattice: ", "");
         };
     }
 }

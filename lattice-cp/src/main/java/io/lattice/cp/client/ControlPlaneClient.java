@@ -117,18 +117,13 @@ public final class ControlPlaneClient implements AutoCloseable {
 
     /// Describes how a request to an endpoint failed.
     private String describe(URI endpoint, Status status) {
-        Throwable cause = status.getCause();
         boolean plain = "http".equals(endpoint.getScheme());
         String text =
                 switch (status.getCode()) {
                     // gRPC's own message describes its internal buffers.
                     case DEADLINE_EXCEEDED ->
                             "DEADLINE_EXCEEDED: no answer within " + patience.toMillis() + " ms";
-                    default ->
-                            status.getCode()
-                                    + ": "
-                                    + status.getDescription()
-                                    + (cause == null ? "" : " (" + cause.getMessage() + ")");
+                    default -> CallFailures.describe(status);
                 };
         return endpoint
                 + ": "
@@ -140,7 +135,8 @@ public final class ControlPlaneClient implements AutoCloseable {
     private static boolean mayWantTls(Status status) {
         return switch (status.getCode()) {
             case DEADLINE_EXCEEDED, INTERNAL -> true;
-            case UNAVAILABLE -> !(status.getCause() instanceof ConnectException);
+            case UNAVAILABLE ->
+                    status.getCause() != null && !(status.getCause() instanceof ConnectException);
             default -> false;
         };
     }

@@ -2,7 +2,6 @@ package io.lattice.gateway.groups;
 
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.peer.DescribeGroupRequest;
@@ -25,7 +24,7 @@ import java.util.Map;
 /// The calls of `lattice.peer.v1.Groups` to a cluster's groups and nodes. A request may arrive more than once, and
 /// one whose call has failed may still take effect.
 ///
-/// The methods block, and throw [StatusRuntimeException]. Thread-safe.
+/// The methods block, and throw [io.grpc.StatusRuntimeException]. Thread-safe.
 public interface GroupCalls {
     /// Returns the life of the cluster whose nodes it calls.
     ClusterLife life();

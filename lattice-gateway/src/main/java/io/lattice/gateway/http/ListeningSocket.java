@@ -77,7 +77,8 @@ public final class ListeningSocket implements AutoCloseable {
             channel.config().setAutoRead(false);
             return new ListeningSocket(channel, address, plain, serves);
         } catch (IOException e) {
-            throw new IOException("Failed to bind to address " + address, e);
+            throw new IOException(
+                    "Failed to bind to address " + address + ": " + e.getMessage(), e);
         }
     }
 

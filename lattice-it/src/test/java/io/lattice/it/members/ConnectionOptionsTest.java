@@ -3,6 +3,7 @@ package io.lattice.it.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
@@ -13,17 +14,21 @@ import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// How `cp`, `migrate` and `resize` connect. Each runs with etcdctl's variables set for another cluster, and
 /// with endpoints that have no scheme.
+@Tag(Needs.GO)
 class ConnectionOptionsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -91,6 +96,26 @@ class ConnectionOptionsTest {
         assertThat(etcdctl.run("--user=root:" + PASSWORD, "member", "list").orThrow().out())
                 .hasLineCount(1);
         shrink(cluster, List.of(ca, "--user=root:" + PASSWORD)).orThrow();
+    }
+
+    @Test
+    void anEndpointThatAcceptsAndNeverRespondsIsPassedOver() throws IOException {
+        TestCluster secure = CLUSTERS.secure("source", new EtcdKind(false), 1);
+        TestCluster plain = CLUSTERS.plain("target", new EtcdKind(false), 1);
+        Etcdctl.of(secure, 0).run("put", "key", "copied").orThrow();
+
+        try (ServerSocket frozen = new ServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"))) {
+            String first = "127.0.0.1:" + frozen.getLocalPort() + ",";
+            lattice(
+                            certificates(secure, "--from-"),
+                            "migrate",
+                            "--once",
+                            "--from=" + first + bare(secure),
+                            "--to=" + first + bare(plain))
+                    .orThrow();
+        }
+
+        assertThat(Etcdctl.of(plain, 0).run("get", "key").out()).contains("copied");
     }
 
     private static Command.Result shrink(TestCluster cluster, List<String> options) {

@@ -115,7 +115,10 @@ final class BackupStatusCommand extends ClusterCommand {
         }
         status.getElsewhereList()
                 .forEach(name ->
-                        problems.add("tenant " + name + ": none of the endpoints hosts it"));
+                        problems.add(
+                                "tenant "
+                                        + name
+                                        + ": its group has not responded; see `lattice status`"));
         return problems;
     }
 

@@ -1,0 +1,39 @@
+package io.lattice.cp.client;
+
+import com.google.common.base.Throwables;
+import io.grpc.Status;
+import io.netty.handler.ssl.NotSslRecordException;
+import java.nio.channels.ClosedChannelException;
+import java.security.cert.CertPathBuilderException;
+
+/// Describes the failure of a call to an etcd endpoint for an operator.
+public final class CallFailures {
+    private CallFailures() {}
+
+    /// Returns the status code and the reason.
+    public static String describe(Status status) {
+        return status.getCode() + ": " + reason(status);
+    }
+
+    /// Returns the description with its cause. For the usual mistakes with TLS, it names the mistake instead.
+    public static String reason(Status status) {
+        // gRPC appends the names of Netty's handlers to the failure of a connection.
+        String text =
+                String.valueOf(status.getDescription()).replaceFirst("\nChannel Pipeline: .*", "");
+        Throwable cause = status.getCause();
+        if (cause == null) {
+            return text.equals("Network closed for unknown reason")
+                    ? "the endpoint has closed the connection; if it uses TLS, give certificates and https://"
+                    : text;
+        }
+        if (cause instanceof NotSslRecordException
+                || (cause instanceof ClosedChannelException && text.contains("TLS negotiation"))) {
+            return "the endpoint has ended the TLS handshake; if it speaks plain text, write http://";
+        }
+        if (Throwables.getCausalChain(cause).stream()
+                .anyMatch(CertPathBuilderException.class::isInstance)) {
+            return "the endpoint's certificate is not signed by the trusted CA";
+        }
+        return cause.getMessage() == null ? text : text + " (" + cause.getMessage() + ")";
+    }
+}
