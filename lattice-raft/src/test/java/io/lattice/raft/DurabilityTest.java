@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Three nodes whose writes are acknowledged when all voters have them on disk.
 @Timeout(300)
+@Tag("faults")
 class DurabilityTest {
     private static final Duration PATIENCE = Duration.ofSeconds(4);
 

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +80,7 @@ class ListenerTest {
     }
 
     @Test
+    @Tag("faults")
     void aListenerIsCaughtUpByASnapshotAndIsOneWhateverHappens() throws Exception {
         startVoters();
         while (nodes.awaitLeader().checkpointIndex() <= 0) {
@@ -181,6 +183,7 @@ class ListenerTest {
     }
 
     @Test
+    @Tag("faults")
     void theOnlyVoterFoundsNothingWithoutItsDiskWhileAListenerHasTheData() throws Exception {
         configure(addresses.subList(0, 1), addresses.subList(1, 2));
         nodes.start(addresses.subList(0, 2));

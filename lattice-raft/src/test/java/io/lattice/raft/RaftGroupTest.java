@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.server.leader.LogAppender;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,6 +146,7 @@ class RaftGroupTest {
     }
 
     @Test
+    @Tag("faults")
     void aFollowerWhoseSenderDiedIsServedAgain() throws Exception {
         TestNode leader = nodes.awaitLeader();
         TestNode cutOff = follower();
@@ -180,6 +182,7 @@ class RaftGroupTest {
     }
 
     @Test
+    @Tag("faults")
     void aPeerThatWasAwayIsServedAgainByTheSameLeadership() throws Exception {
         int tries = 1;
         // On a busy machine another leader may be elected meanwhile.
@@ -213,6 +216,7 @@ class RaftGroupTest {
     }
 
     @Test
+    @Tag("faults")
     void aLeaderWhoseEntriesRatisRefusesForGoodGivesUpLeadership() throws Exception {
         TestNode old = nodes.awaitLeader();
         old.put("before", "1");
@@ -337,6 +341,7 @@ class RaftGroupTest {
     }
 
     @Test
+    @Tag("faults")
     void allNodesKilledAtOnceLoseNothing() throws Exception {
         TestNode leader = nodes.awaitLeader();
         leader.fill(50);
@@ -367,6 +372,7 @@ class RaftGroupTest {
 
     /// Its state was never flushed, and nobody tells it how much of its log is committed.
     @Test
+    @Tag("faults")
     void aKilledNodeComesBackToWhereItWasWithoutALeader() throws Exception {
         nodes.awaitLeader().fill(50);
         TestNode follower = follower();

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -475,6 +476,7 @@ class ManifestDocumentsTest {
     /// Whatever comes, it is read or refused with problems, and nothing is thrown.
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("faults")
     void garbageIsRefusedNotThrown(long seed) {
         Random random = new Random(seed);
         String pieces = "{}[]\",:0123456789eE.-+ nulltruefalsegroupsroutingEpochquotas\\u";

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -260,6 +261,7 @@ class ClientPortTest {
     }
 
     @Test
+    @Tag("faults")
     void aRotationUnderLoadFailsNothing() throws Exception {
         DevCertificates ca = PortFixture.authority(directory);
         TlsFiles client = ca.createClient("c");

@@ -130,6 +130,7 @@ class LiveRestoreTest {
     }
 
     @Test
+    @Tag("faults")
     void aStandbyOfAnIdleSourceShowsProgressAndCanStartOver() throws IOException {
         BackedUpNode node = start("idle");
         node.put("acme", "k", "one");

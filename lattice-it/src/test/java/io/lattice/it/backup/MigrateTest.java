@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
-import io.lattice.it.Needs;
 import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -33,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// `lattice migrate` between a real etcd with mutual TLS and Lattice.
-@Tag(Needs.GO)
+@Tag("faults")
 class MigrateTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

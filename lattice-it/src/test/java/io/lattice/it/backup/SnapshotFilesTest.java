@@ -278,6 +278,7 @@ class SnapshotFilesTest {
 
     @Test
     @Order(3)
+    @Tag("faults")
     void oneNodeIsEnoughForANewCluster() {
         List<Object> expected = contents(lattice.client(0));
         lattice.killAll();

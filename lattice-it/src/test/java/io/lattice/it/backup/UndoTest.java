@@ -178,6 +178,7 @@ class UndoTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("faults")
     void aKeyThatIsCreatedAndDeletedDuringTheUndoStaysDeleted(boolean whilePlanning)
             throws IOException {
         String prefix = "during/" + whilePlanning + "/";
@@ -265,6 +266,7 @@ class UndoTest {
     }
 
     @Test
+    @Tag("faults")
     void aKilledUndoIsFinishedByAnotherThatLosesAResponse() throws IOException {
         node.grantWithKeys(0x30, 600, "killed/", 400);
         Map<String, String> before = contents("killed/");
@@ -309,6 +311,7 @@ class UndoTest {
     }
 
     @Test
+    @Tag("faults")
     void theBackupTakesOverWhenTheHistoryIsCompactedDuringThePlanning() throws IOException {
         node.grantWithKeys(0x40, 600, "compacted/", 300);
         put("compacted/\u00ff", "\0");

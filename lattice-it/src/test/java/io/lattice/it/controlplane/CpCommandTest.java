@@ -102,6 +102,7 @@ class CpCommandTest {
     }
 
     @Test
+    @Tag("faults")
     void aPrunedNameReturnsOnlyToItsOwnerAndAGroupKeepsItsId() throws Exception {
         TestCluster cp = CLUSTERS.secure("pruned", new EtcdKind(false), 1);
         String owned =
@@ -141,6 +142,7 @@ class CpCommandTest {
 
     /// More than a transaction of etcd may compare.
     @Test
+    @Tag("faults")
     void aManifestOfManyGroupsIsChangedInParts() throws Exception {
         TestCluster cp = CLUSTERS.secure("many", new EtcdKind(false), 1);
         for (int part = 0; part < 2; part++) {

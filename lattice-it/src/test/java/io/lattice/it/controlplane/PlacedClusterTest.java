@@ -15,7 +15,6 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
 import io.lattice.it.MemberList;
-import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -52,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Three nodes that have their places, tenants and policies from an etcd, which is stopped and comes back.
-@Tag(Needs.GO)
+@Tag("faults")
 class PlacedClusterTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

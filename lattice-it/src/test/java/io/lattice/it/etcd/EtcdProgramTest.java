@@ -74,6 +74,7 @@ class EtcdProgramTest {
 
     /// Started three times: with options, with variables, and with files.
     @Test
+    @Tag("faults")
     void membersOfAClusterAreStartedTheSameWay() throws IOException {
         TestCertificates tls =
                 TestCertificates.create(directory.resolve("tls"), List.of("127.0.0.1"));

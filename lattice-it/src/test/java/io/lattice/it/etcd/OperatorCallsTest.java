@@ -3,7 +3,6 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.MemberList;
-import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /// A cluster grows, shrinks and is backed up by the calls that etcd-operator 0.2 and a sidecar make, in their order, with the options and
 /// variables that the operator's pods have: on Lattice as on the real etcd.
-@Tag(Needs.GO)
+@Tag("faults")
 class OperatorCallsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int SIZE = 3;

@@ -2,7 +2,6 @@ package io.lattice.it.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -25,9 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.util.Environment;
 
 /// A node that the real launcher starts works where only its data directory is writable.
-@Tag(Needs.CURL)
-@Tag(Needs.GO)
-@Tag(Needs.ROOT)
+@Tag("faults")
 class ReadOnlyMachineTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 

@@ -3,7 +3,6 @@ package io.lattice.it.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.MemberList;
-import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A cluster that is lost is made anew of a snapshot, by the commands of etcd's instructions.
-@Tag(Needs.GO)
+@Tag("faults")
 class RecoveryTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final List<Integer> CLIENTS = List.of(Ports.free(), Ports.free());

@@ -85,6 +85,7 @@ class TakeoverTest {
 
     /// The database is replaced by an early copy, so that every kind of request is only in the log.
     @Test
+    @Tag("faults")
     void whatOnlyTheLogHasIsAppliedAsEtcdAppliedIt() throws IOException {
         String log = "--wal-dir=" + members.path("log");
         Path database = members.data(0).resolve("member/snap/db");

@@ -27,12 +27,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A running cluster moves to the certificates of another authority, in the order that keeps every pair of nodes able to
 /// connect: both authorities are trusted, then certificates and keys are exchanged, then the old authority goes. The nodes
 /// share their files here, but each looks at its own time, so they disagree for seconds in every step.
+@Tag("faults")
 class RotationTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

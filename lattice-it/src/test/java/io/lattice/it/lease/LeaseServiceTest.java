@@ -16,12 +16,14 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What leases do to nodes on which nothing goes wrong.
+@Tag("faults")
 class LeaseServiceTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
-import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -32,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A member whose data was changed behind its back.
-@Tag(Needs.GO)
+@Tag("faults")
 class CorruptionTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

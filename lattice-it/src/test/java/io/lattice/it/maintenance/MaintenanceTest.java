@@ -117,6 +117,7 @@ class MaintenanceTest {
 
     /// The history is so long that its end comes after the request timeout.
     @Test
+    @Tag("faults")
     void physicalCompactionIsAnsweredWhenItIsDone() {
         NodeClient client = lattice.client(0);
         TxnRequest.Builder txn = TxnRequest.newBuilder();

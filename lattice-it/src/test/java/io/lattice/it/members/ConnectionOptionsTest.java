@@ -64,6 +64,7 @@ class ConnectionOptionsTest {
     }
 
     @Test
+    @Tag("faults")
     void resizeTakesCertificatesOrACaAndALogin() throws IOException {
         TestCluster cluster =
                 CLUSTERS.prepare(
@@ -99,6 +100,7 @@ class ConnectionOptionsTest {
     }
 
     @Test
+    @Tag("faults")
     void anEndpointThatAcceptsAndNeverRespondsIsPassedOver() throws IOException {
         TestCluster secure = CLUSTERS.secure("source", new EtcdKind(false), 1);
         TestCluster plain = CLUSTERS.plain("target", new EtcdKind(false), 1);

@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.MemberList;
-import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
@@ -29,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A lone node grows to three and moves to other machines by `etcdctl member`, while a client writes. What it refuses is what an etcd
 /// refuses.
-@Tag(Needs.GO)
+@Tag("faults")
 class MembersTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -385,6 +385,7 @@ class JetcdRecipesTest {
     }
 
     @Test
+    @Tag("faults")
     void aWatchAnElectionAndRenewalsGoOnAfterTheLeaderIsKilled() throws Exception {
         KV kv = lattice.getKVClient();
         List<Long> ttls = new CopyOnWriteArrayList<>();
@@ -433,6 +434,7 @@ class JetcdRecipesTest {
     }
 
     @Test
+    @Tag("faults")
     void aLockPassesOnAfterTheLeaderIsKilled() throws Exception {
         Lock locks = lattice.getLockClient();
         LockResponse held = get(locks.lock(bytes("kept"), grant(lattice, 60)));

@@ -100,6 +100,7 @@ class RecipesTest {
     }
 
     @Test
+    @Tag("faults")
     void countersElectionsAndTransactionsStayRightWhenTheLeaderIsKilled() {
         List<ServerProcess> running = new ArrayList<>();
         for (int i = 1; i <= WORKERS; i++) {

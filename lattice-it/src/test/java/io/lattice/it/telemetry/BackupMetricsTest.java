@@ -6,7 +6,6 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
-import io.lattice.it.Needs;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -70,7 +69,7 @@ class BackupMetricsTest {
     }
 
     @Test
-    @Tag(Needs.GO)
+    @Tag("faults")
     void aBackupThatStopsShowsFailuresLagAHoldAndThenAGap() throws IOException {
         assertThat(value("restorable")).as("an empty tenant").isOne();
         Etcdctl etcdctl = Etcdctl.of(cluster, 0);

@@ -204,6 +204,7 @@ class MovingTenantTest {
     }
 
     @Test
+    @Tag("faults")
     void aWaiterWithoutALeaseKeepsItsPlaceAndOutlastsMovesThatAreFarApart() throws Exception {
         grown.createTenant("standby", "g1");
         LockRequest lock = LockRequest.newBuilder().setName(bytes("lock")).build();

@@ -245,6 +245,7 @@ class TenantCommandsTest {
     }
 
     @Test
+    @Tag("faults")
     void aMoveOntoAGroupWithoutAMajorityIsRefusedAndNodesServeWhileTheFirstGroupIsAway() {
         grown.createTenant("steady", "g2");
         grown.put(1, "steady", "k", "v");

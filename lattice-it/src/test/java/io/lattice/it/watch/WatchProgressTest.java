@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -80,6 +81,7 @@ class WatchProgressTest extends WatchServiceFixture {
 
     /// In etcd notifications once overtook what a slow stream still had to be told (its issue 15220).
     @Test
+    @Tag("faults")
     void progressWaitsForAClientThatReadsSlowlyAndForWatchersThatAreBehind() {
         ByteString large = ByteString.copyFrom(new byte[128 << 10]);
         long first = put("k", large);

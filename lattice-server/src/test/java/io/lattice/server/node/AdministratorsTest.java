@@ -32,6 +32,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +98,7 @@ final class AdministratorsTest {
     }
 
     @Test
+    @Tag("faults")
     void aTenantThatOpensConnectionsWithoutEndLeavesSomeToTheOthers() throws Exception {
         LatticeNode node = start();
         try {

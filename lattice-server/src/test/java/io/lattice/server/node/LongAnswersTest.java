@@ -48,6 +48,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -340,6 +341,7 @@ final class LongAnswersTest {
 
     @ParameterizedTest
     @MethodSource("requests")
+    @Tag("faults")
     void whoTakesNothingIsCutOffWhenOthersWait(RangeRequest request) throws Exception {
         SlowReader first = reader(request);
         SlowReader second = reader(request);

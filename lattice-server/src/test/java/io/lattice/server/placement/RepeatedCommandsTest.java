@@ -22,11 +22,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Any command for tenants, nodes and groups can be killed and run again. Each test gives every call of its command every
 /// [Fault] in turn, repeats the command, and checks the end state.
+@Tag("faults")
 class RepeatedCommandsTest {
     /// Opening a store takes longer than many runs, so the runs of a test share the stores, each with a tenant of its own.
     private final Map<String, StoreDriver> stores = new TreeMap<>();

@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -91,6 +92,7 @@ class MoveTest {
     }
 
     @Test
+    @Tag("faults")
     void aCrashOfBothGroupsAfterAnyStepCostsNothing() throws IOException {
         boolean crashed = true;
         for (int last = 1; crashed; last++) {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +29,7 @@ class WatchHubTest extends WatchHubFixture {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+    @Tag("faults")
     void everyWatcherGetsEveryEventOnceAndInOrderHoweverItIsServed(long seed) {
         Random random = new Random(seed);
         List<Stream> streams = List.of(new Stream(), new Stream(), new Stream());

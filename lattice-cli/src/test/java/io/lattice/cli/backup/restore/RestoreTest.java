@@ -38,6 +38,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,6 +86,7 @@ class RestoreTest {
     }
 
     @Test
+    @Tag("faults")
     void compactedHistoryTakesNoSpaceUnlessItMustStayReadable() throws IOException {
         backup.base();
         Random random = new Random(1);
