@@ -545,7 +545,11 @@ class ContinuousBackupTest {
     @Test
     @Tag("faults")
     void timesThatAJumpOfTheClockHasHiddenAreRefusedAfterwards() throws IOException {
-        Path folder = CLUSTERS.directory("jumped-backup");
+        Path volume = Files.createDirectories(CLUSTERS.directory("jumped-volume"));
+        // A write in flight would create a missing folder again, but not the target of a link.
+        Path folder =
+                Files.createSymbolicLink(
+                        CLUSTERS.directory("jumped-backup"), volume.toAbsolutePath());
         WallClock clock = WallClock.create(CLUSTERS.directory("clock"));
         LatticeKind kind =
                 new LatticeKind(BackedUpNode.sections(folder, ""), null, clock, false, 0);
@@ -568,12 +572,12 @@ class ContinuousBackupTest {
                                 && found.getMark().getServedRequests()
                                         == found.getMark().getRequests());
 
-        Path away = Files.move(folder, CLUSTERS.directory("jumped-away"));
+        Path away = Files.move(volume, CLUSTERS.directory("jumped-away"));
         node.put("default", "k", "unsaved");
         assertThat(node.status("default").getUnsavedSecond())
                 .as("the lag does not depend on the change's time mark")
                 .isBetween(1L, Instant.now().minus(Duration.ofHours(2)).getEpochSecond());
-        Files.move(away, folder);
+        Files.move(away, volume);
         node.awaitSaved("default");
 
         clock.jump(spec, Duration.ZERO);

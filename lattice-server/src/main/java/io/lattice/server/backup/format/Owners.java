@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class Owners {
 
     /// The folder of the notes. No tenant can have this name.
-    static final String FOLDER = "_owner";
+    public static final String FOLDER = "_owner";
 
     private static final Pattern TERM =
             Notes.pattern("owner", Notes.NUMBER, Notes.ID, Notes.ID, "(began|returned|took)");

@@ -2,6 +2,7 @@ package io.lattice.server.backup.shipping;
 
 import com.google.common.hash.Hashing;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.SavedDocument;
 import io.lattice.server.backup.objects.ObjectStore;
 import java.io.IOException;
@@ -80,6 +81,9 @@ final class DocumentShipper {
             savedFingerprint = fingerprint;
             checkedNanos = now;
             return;
+        }
+        if (store.hasVanished(Owners.FOLDER)) {
+            throw new IOException("the backup's folder is gone, and may not be mounted");
         }
         shipping.ownership().require(BackupMark.getDefaultInstance(), now);
         SavedDocument.write(
