@@ -19,7 +19,7 @@ build: ## compile everything with all static analysis, and package the jars
 build-release: ## dist/lattice and dist/lattice-VERSION-linux-ARCH.tar.gz
 	@scripts/dist
 
-test: ## test every feature and one failover (without root, it names the tests that it leaves out)
+test: ## run the short tests and one failover (without root, it names the tests that it leaves out)
 	@scripts/test
 
 test-faults: ## run the long fault and comparison tests, a short robustness run and some fuzzing (as root)
@@ -57,13 +57,18 @@ lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, Biome, the l
 outdated: ## name the libraries, Go modules and the JDK that have newer releases
 	@scripts/outdated
 
-bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the first minutes, backup and restore, du and top (ARGS="--quick" for a first impression)
+bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the first minutes, backup and restore, du and top, sick nodes (ARGS="--quick" for a first impression)
 	@scripts/bench/kubernetes $(filter --quick,$(ARGS))
 	@scripts/bench/run $(ARGS)
 	@scripts/bench/fresh $(filter --quick,$(ARGS))
 	@scripts/bench/backup $(filter --quick,$(ARGS))
 	@scripts/bench/distant-backup $(filter --quick,$(ARGS))
 	@scripts/bench/inspection $(filter --quick,$(ARGS))
+	@scripts/bench/sick $(filter --quick,$(ARGS))
+ifeq ($(filter --quick,$(ARGS)),)
+	@scripts/bench/sick --members 5
+	@scripts/bench/sick --tls
+endif
 
 clean: ## remove everything that builds have made; a cluster in .cluster stays
 	@echo "==> removing target/, dist/ and build-output/"

@@ -99,6 +99,18 @@ groups:
           description: "The node is down, cut off or too slow. One more failure may cost the majority."
           runbook_url: docs/troubleshooting.md#latticereplicalags
 
+      - alert: LatticeNodeSick
+        expr: avg_over_time(lattice_node_sick[5m]) > 0.2
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is much worse than its peers ({{ $labels.cause }})"
+          description: >-
+            The node gives up leadership and relays its clients where that helps (lattice_node_sick_groups). If another
+            node fails, all writes depend on this one. `lattice status` shows the measurements.
+          runbook_url: docs/troubleshooting.md#latticenodesick
+
       - alert: LatticeSyncSlow
         expr: |
           histogram_quantile(0.99, sum by (instance, le) (rate(lattice_wal_fsync_duration_seconds_bucket[5m]))) > 0.5

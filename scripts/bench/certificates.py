@@ -18,12 +18,12 @@ class ClientFiles:
         return ClientFiles(folder / "ca.crt", folder / "client.crt", folder / "client.key")
 
 
-def make(folder):
+def make(folder: pathlib.Path, addresses: tuple[str, ...] = ("127.0.0.1",)) -> None:
     """Makes ca, server and client, each as .crt and .key. The server's certificate serves between the nodes as well."""
     folder.mkdir(parents=True)
     _openssl(folder, "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30",
              "-subj", "/CN=bench CA", "-keyout", "ca.key", "-out", "ca.crt")
-    _issue(folder, "server", "subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth\n")
+    _issue(folder, "server", f"subjectAltName=DNS:localhost,IP:{',IP:'.join(addresses)}\nextendedKeyUsage=serverAuth,clientAuth\n")
     _issue(folder, "client", "extendedKeyUsage=clientAuth\n")
 
 

@@ -52,6 +52,12 @@ class Host:
             f"link set port{number} master {BRIDGE} up")
         _ip(self.prefix, "link set lo up", f"address add {self.address}/24 dev eth0", "link set eth0 up")
 
+    def drop_packets_to(self, others: list["Host"]) -> None:
+        """Silently drops what this host sends to exactly these hosts."""
+        # A hardware address that nobody has makes the packets vanish without an error.
+        _ip(self.prefix, "neighbour flush dev eth0 nud permanent",
+            *(f"neighbour replace {other.address} lladdr 02:00:00:00:00:00 dev eth0" for other in others))
+
     def close(self) -> None:
         self._keeper.communicate()
 

@@ -72,6 +72,8 @@ func canExchange(setup cluster.Setup) bool {
 
 func canUpgrade(setup cluster.Setup) bool { return setup.Spares == 0 && setup.Server.Upgrades() }
 
+func canRelapse(setup cluster.Setup) bool { return dispensable(setup) && preloads(setup) }
+
 func hasBackup(setup cluster.Setup) bool { return setup.Backup }
 
 var kinds = []faultKind{
@@ -86,6 +88,9 @@ var kinds = []faultKind{
 	{"slow-disk", 2, newSlowDisk, preloads, false},
 	{"failing-disk", 1, newFailingDisk, preloads, false},
 	{"hung-disk", 2, newHungDisk, preloads, false},
+	{"starvation", 1, newStarvation, always, false},
+	{"cut-link", 2, newCutLink, dispensable, false},
+	{"relapses", 2, newRelapses, canRelapse, false},
 	{"power-cut", 4, newPowerCut, preloads, false},
 	{"clock", 2, newClock, preloads, false},
 	{"lost-disk", 1, newLostDisk, canLoseDisk, true},
@@ -128,7 +133,11 @@ func Plan(random *rand.Rand, size int, names []string) []Planned {
 }
 
 func schedule(random *rand.Rand, f Fault) Planned {
-	return Planned{Fault: f, After: span(random, beginMax), Lasts: lastsMin + span(random, lastsMax-lastsMin)}
+	planned := Planned{Fault: f, After: span(random, beginMax), Lasts: lastsMin + span(random, lastsMax-lastsMin)}
+	if _, recurs := f.(*intermittent); recurs {
+		planned.Lasts = lastsMax
+	}
+	return planned
 }
 
 // Hasten shifts a plan so that its first fault begins within some time.

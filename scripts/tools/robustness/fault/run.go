@@ -15,11 +15,24 @@ type step struct {
 	do func(context.Context, *cluster.Cluster) error
 }
 
+func (p Planned) steps() []step {
+	end := p.After + p.Lasts
+	recurring, recurs := p.Fault.(*intermittent)
+	if !recurs {
+		return []step{{p.After, p.Begin}, {end, p.End}}
+	}
+	var steps []step
+	for at := p.After; at < end; at += recurring.on + recurring.off {
+		steps = append(steps, step{at, p.Begin}, step{min(at+recurring.on, end), p.End})
+	}
+	return steps
+}
+
 // Run lets the faults of a plan come and go, and returns when all have ended.
 func Run(ctx context.Context, c *cluster.Cluster, plan []Planned) error {
 	var steps []step
 	for _, planned := range plan {
-		steps = append(steps, step{planned.After, planned.Begin}, step{planned.After + planned.Lasts, planned.End})
+		steps = append(steps, planned.steps()...)
 	}
 	slices.SortStableFunc(steps, func(a, b step) int { return int(a.at - b.at) })
 	start := time.Now()

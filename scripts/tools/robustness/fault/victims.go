@@ -33,6 +33,9 @@ func oneVictim(random *rand.Rand, size int) victims {
 }
 
 func (v *victims) choose(ctx context.Context, c *cluster.Cluster) []*cluster.Node {
+	if v.chosen != nil {
+		return v.chosen
+	}
 	nodes := make([]*cluster.Node, 0, len(v.order))
 	for _, place := range v.order {
 		nodes = append(nodes, c.Nodes[place])

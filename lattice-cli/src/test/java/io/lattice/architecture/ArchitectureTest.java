@@ -64,6 +64,7 @@ class ArchitectureTest {
                     "DataHasher",
                     "DirectoryException",
                     "Durability",
+                    "GroupHealth",
                     "GroupSettings",
                     "LeaseRenewer",
                     "NodeSettings",
@@ -81,6 +82,7 @@ class ArchitectureTest {
     private static final Set<String> USERS_OF_INTERNALS =
             Set.of(
                     "AuthGate",
+                    "CallLoop",
                     "ClientApiVersion",
                     "CountedListeners",
                     "GrpcInternals",
@@ -91,7 +93,6 @@ class ArchitectureTest {
                     "RatisField",
                     "RatisInternals",
                     "ResponseWriter",
-                    "RoutedCall",
                     "SignatureSchemes",
                     "SnapshotInstallation",
                     "StreamThread",
@@ -182,6 +183,8 @@ class ArchitectureTest {
                     .definedBy("io.lattice.raft.ratis..")
                     .layer("leader")
                     .definedBy("io.lattice.raft.leader..")
+                    .layer("health")
+                    .definedBy("io.lattice.raft.health..")
                     .layer("member")
                     .definedBy("io.lattice.raft.member..")
                     .layer("door")
@@ -198,6 +201,8 @@ class ArchitectureTest {
                     .mayOnlyAccessLayers("peer", "write", "log")
                     .whereLayer("leader")
                     .mayOnlyAccessLayers("peer", "write", "log", "ratis")
+                    .whereLayer("health")
+                    .mayOnlyAccessLayers("peer", "write", "ratis", "leader")
                     .whereLayer("member")
                     .mayOnlyAccessLayers("peer", "write", "log", "ratis", "leader", "read");
 

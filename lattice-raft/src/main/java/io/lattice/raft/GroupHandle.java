@@ -1,6 +1,7 @@
 package io.lattice.raft;
 
 import io.lattice.proto.command.ClusterMember;
+import io.lattice.raft.health.GroupHealth;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.peer.DataHasher;
 import io.lattice.raft.peer.LeaseRenewer;
@@ -46,6 +47,7 @@ public final class GroupHandle {
     private final ReadIndex readIndex;
     private final LatticeStateMachine stateMachine;
     private final Leadership leadership;
+    private final GroupHealth health;
     private final PeerQueries peers;
     private final RaftMetrics metrics;
     private final @Nullable PeerSchemes schemes;
@@ -66,6 +68,7 @@ public final class GroupHandle {
             ReadIndex readIndex,
             LatticeStateMachine stateMachine,
             Leadership leadership,
+            GroupHealth health,
             PeerSender peers,
             RaftMetrics metrics,
             @Nullable PeerSchemes schemes) {
@@ -75,6 +78,7 @@ public final class GroupHandle {
         this.readIndex = readIndex;
         this.stateMachine = stateMachine;
         this.leadership = leadership;
+        this.health = health;
         this.peers = new PeerQueries(view, peers, this::members);
         this.metrics = metrics;
         proposer.stampBy(() -> has(FeatureLevel.BACKUPS) ? Instant.now().getEpochSecond() : 0);
@@ -91,6 +95,17 @@ public final class GroupHandle {
     /// Returns the sender of this member's requests to the other members.
     public PeerQueries peers() {
         return peers;
+    }
+
+    public GroupHealth health() {
+        return health;
+    }
+
+    /// Returns the member that should serve this one's clients while it is sick, or null.
+    public @Nullable Member relayTarget() {
+        String raftId = health.relayTarget();
+        String address = raftId == null ? null : view.addressOf(raftId);
+        return raftId == null || address == null ? null : new Member(raftId, address, false);
     }
 
     public RaftView view() {

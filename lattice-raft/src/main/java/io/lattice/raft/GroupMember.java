@@ -4,6 +4,7 @@ import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.LogEnd;
 import io.lattice.proto.peer.ProbeReply;
+import io.lattice.raft.health.GroupHealth;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.leader.LeakedRequests;
 import io.lattice.raft.leader.LedGroup;
@@ -74,6 +75,7 @@ public final class GroupMember {
     private final GroupHandle handle;
     private final Leadership leadership;
     private final LedGroup led;
+    private final GroupHealth health;
     private final Membership membership;
     private final Watchdog watchdog;
     private final LeakedRequests leaked;
@@ -153,8 +155,20 @@ public final class GroupMember {
                         log.found(),
                         applyEvents);
         this.leadership =
-                new Leadership(calls, view, appenders::followers, electionTimeoutMax.toMillis());
+                new Leadership(
+                        calls,
+                        view,
+                        appenders::followers,
+                        raftId -> handle().health().handicap(raftId),
+                        electionTimeoutMax.toMillis());
         this.led = new LedGroup(leadership, members, () -> this.group.voters());
+        this.health =
+                new GroupHealth(
+                        group.id(),
+                        view,
+                        leadership,
+                        led,
+                        host.settings().ratis().electionTimeoutMin());
         this.membership =
                 new Membership(
                         calls,
@@ -177,6 +191,7 @@ public final class GroupMember {
                         readIndex,
                         stateMachine,
                         leadership,
+                        health,
                         members,
                         new RaftMetrics(view, applyEvents),
                         tls == null ? null : tls.schemes());
@@ -216,6 +231,7 @@ public final class GroupMember {
                         proposer,
                         members,
                         leadership,
+                        health::hasStalledDisk,
                         host.fatal()),
                 view.raftId(),
                 host.settings().ratis().electionTimeoutMax(),
@@ -367,7 +383,7 @@ public final class GroupMember {
     /// Checks for timeouts and runs the periodic checks. Returns whether any request is still
     /// waiting.
     boolean tick(long now) {
-        if (stopping || !view.isOpen()) {
+        if (!isRunning()) {
             return false;
         }
         boolean[] waiting = {false};
@@ -407,6 +423,10 @@ public final class GroupMember {
                 host.fatal().accept(what, e);
             }
         }
+    }
+
+    boolean isRunning() {
+        return !stopping && view.isOpen();
     }
 
     /// Returns whether this node is the group's leader and is ready to serve.

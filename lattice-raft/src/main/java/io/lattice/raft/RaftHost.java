@@ -5,6 +5,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.lattice.proto.peer.LoadReply;
 import io.lattice.raft.connections.JsonPage;
+import io.lattice.raft.health.HealthMonitor;
 import io.lattice.raft.leader.LeaderSpread;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.Watchdog;
@@ -73,6 +74,7 @@ public final class RaftHost implements AutoCloseable {
 
     private final FurtherServices services = new FurtherServices();
     private volatile boolean stopping;
+    private volatile @Nullable HealthMonitor health;
 
     /// Whether this node is about to stop and should not be given more groups to lead.
     private volatile boolean unwilling;
@@ -165,6 +167,30 @@ public final class RaftHost implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /// Starts to compare this node's health with that of its peers. Called at most once.
+    ///
+    /// @param avoidsLeadership whether this node leads only while no other healthy voter can
+    public void monitorHealth(boolean avoidsLeadership) {
+        HealthMonitor monitor =
+                new HealthMonitor(
+                        parts.identity().raftId(),
+                        avoidsLeadership,
+                        parts.settings().node().walDirectory(),
+                        parts.settings().ratis().electionTimeoutMin(),
+                        parts.members(),
+                        () ->
+                                groups.values().stream()
+                                        .filter(GroupMember::isRunning)
+                                        .map(member -> member.handle().health())
+                                        .toList());
+        health = monitor;
+        monitor.start(e -> {
+            if (!stopping) {
+                parts.fatal().accept("the health monitor failed", e);
+            }
+        });
     }
 
     /// Offers a service to the other nodes of one life. Its calls start on the event loops of the
@@ -270,7 +296,8 @@ public final class RaftHost implements AutoCloseable {
         @Override
         public PeerServer.Handler services(ByteString id) {
             if (id.size() != Long.BYTES * 2) {
-                return new AbsentGroup(settings, identity, null, List::of, _ -> null, "");
+                return new NodeRequestHandler(
+                        new AbsentGroup(settings, identity, null, List::of, _ -> null, ""), health);
             }
             ByteBuffer bytes = id.asReadOnlyByteBuffer();
             UUID group = new UUID(bytes.getLong(), bytes.getLong());
@@ -394,9 +421,12 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private LoadReply load() {
+        HealthMonitor monitor = health;
         return LoadReply.newBuilder()
                 .setWilling(
-                        !unwilling && groups.values().stream().noneMatch(GroupMember::wasRelieved))
+                        !unwilling
+                                && (monitor == null || monitor.isWillingToLead())
+                                && groups.values().stream().noneMatch(GroupMember::wasRelieved))
                 .setLeaderships(led().size())
                 .build();
     }
@@ -485,6 +515,7 @@ public final class RaftHost implements AutoCloseable {
         try {
             groups.values().forEach(GroupMember::beginStop);
             parts.ticker().shutdownNow();
+            Optional.ofNullable(health).ifPresent(HealthMonitor::close);
             try {
                 parts.ratis()
                         .close(() -> groups.values().stream().allMatch(GroupMember::isFullyClosed));

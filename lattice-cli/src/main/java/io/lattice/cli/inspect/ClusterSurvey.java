@@ -93,6 +93,9 @@ public final class ClusterSurvey {
         for (MemberReport member : Nodes.membersOf(report)) {
             NodeView.Builder node = node(member.getNode());
             node.setSilentSeconds(Math.max(node.getSilentSeconds(), member.getSilentSeconds()));
+            if (!member.getSickness().isEmpty()) {
+                node.setSicknessCause(member.getSicknessCause()).setSickness(member.getSickness());
+            }
             if (member.getResponds() && node.getState() == NodeView.State.DOWN) {
                 node.setState(NodeView.State.HEARD);
             }

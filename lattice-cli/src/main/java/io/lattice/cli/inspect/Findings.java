@@ -248,6 +248,10 @@ final class Findings {
                             ? "Start it again. It is in no group, so run `lattice node remove %s` if it is gone for good."
                                     .formatted(name)
                             : "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
+        } else if (!node.getSickness().isEmpty()) {
+            problem(
+                    "Node %s is sick: %s".formatted(name, node.getSickness()),
+                    sicknessAdvice(node.getSicknessCause()) + " See docs/sick-nodes.md.");
         } else if (node.getState() == NodeView.State.HEARD) {
             warning(
                     "Node %s runs, but has sent no report. Tenants that no other node reports are not checked."
@@ -265,6 +269,16 @@ final class Findings {
                             .formatted(name, Table.bytes(node.getFreeBytes())),
                     "Free some space. A node stops when its disk is full.");
         }
+    }
+
+    private static String sicknessAdvice(String cause) {
+        return switch (cause) {
+            case "slow_disk" -> "Check the disk of its Raft log.";
+            case "starved" -> "Check its CPU limit, its memory and the other load on its machine.";
+            case "unreachable", "cut_off" ->
+                    "Check the network and the firewalls between the Raft ports.";
+            default -> "Check its load, its disks and its link to the leader.";
+        };
     }
 
     private void checkAnswer(Nodes.Answer<NodeReport> answer) {
@@ -292,6 +306,10 @@ final class Findings {
         String node = report.getNode();
         for (GroupReport own : report.getGroupsList()) {
             if (!own.getConfirmed()
+                    && own.getMembersList().stream()
+                            .noneMatch(member ->
+                                    member.getNode().equals(node)
+                                            && !member.getSickness().isEmpty())
                     && view.getGroupsList().stream()
                             .anyMatch(group ->
                                     group.getName().equals(own.getName())

@@ -1,16 +1,20 @@
 package io.lattice.gateway.auth;
 
 import io.grpc.BindableService;
+import io.grpc.Metadata;
 import io.grpc.ServerInterceptor;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.security.TokenKeys;
+import io.lattice.proto.peer.TokenHolder;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.auth.Requester;
 import java.time.Clock;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Assembles authentication for the tenants of one Raft group: the interceptor in front of the
 /// group's services, the token provider, and the Auth service that manages users and roles.
 public final class Authentication {
+    private final GroupHandle group;
     private final AuthGate gate;
     private final AuthService service;
     private final Tokens tokens;
@@ -45,6 +50,7 @@ public final class Authentication {
             Settings settings,
             Passwords passwords,
             Pools pools) {
+        this.group = group;
         this.tokens = tokens(group, settings, pools.of(Limit.TOKENS));
         this.gate = new AuthGate(group, gate, tokens, settings.certificateUsers());
         this.service =
@@ -76,6 +82,22 @@ public final class Authentication {
     /// Returns the interceptor that must run before all services of the group.
     public ServerInterceptor gate() {
         return gate;
+    }
+
+    /// Implements [TokenWitness#holder].
+    public @Nullable TokenHolder holder(Metadata headers) {
+        Tenant tenant = Tenant.current();
+        String token = Credentials.token(headers);
+        Requester found =
+                token != null && tokens instanceof SimpleTokens
+                        ? tokens.find(tenant, token, group.auth(tenant.keyspace()).revision())
+                        : null;
+        return found == null
+                ? null
+                : TokenHolder.newBuilder()
+                        .setUser(found.name())
+                        .setAuthRevision(found.revision())
+                        .build();
     }
 
     /// Ends the idle streams whose users have lost access. Must be called periodically.

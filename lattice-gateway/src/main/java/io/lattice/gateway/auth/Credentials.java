@@ -5,7 +5,9 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
+import io.lattice.gateway.rpc.TokenWitness;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.peer.TokenHolder;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.txn.Caller;
@@ -38,6 +40,7 @@ public final class Credentials implements Caller {
     private final @Nullable String token;
     private final @Nullable String commonName;
     private final AuditLog.UserNote note;
+    private final @Nullable TokenHolder vouched = TokenWitness.VOUCHED.get();
 
     /// Whether the token stays valid for the whole call once it has been validated.
     private final boolean lasting;
@@ -84,7 +87,7 @@ public final class Credentials implements Caller {
                         .in(context);
     }
 
-    private static @Nullable String token(Metadata headers) {
+    static @Nullable String token(Metadata headers) {
         Iterable<String> given = headers.getAll(TOKEN);
         if (given == null) {
             given = headers.getAll(AUTHORIZATION);
@@ -129,7 +132,10 @@ public final class Credentials implements Caller {
         if (known != null) {
             return new Requester(known, auth.revision());
         } else if (token != null) {
-            requester = tokens.find(tenant, token, auth.revision());
+            requester =
+                    vouched != null && vouched.getAuthRevision() == auth.revision()
+                            ? new Requester(vouched.getUser(), auth.revision())
+                            : tokens.find(tenant, token, auth.revision());
             if (requester == null) {
                 throw new RefusalException(Refusal.INVALID_TOKEN);
             }

@@ -9,12 +9,14 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.raft.ClusterLife;
+import io.lattice.raft.GroupHandle;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/// Calls `lattice.peer.v1.Groups` for a Raft group: directly if this node serves the group, and
+/// Calls `lattice.peer.v1.Groups` for a Raft group: directly if this node has a healthy member, and
 /// otherwise through one of its members. A call that gets no response is repeated until its timeout,
 /// which all methods of that service allow.
 ///
@@ -43,8 +45,9 @@ public final class GroupClient implements GroupCalls {
         Deadline deadline = Blocking.deadline(timeout);
         String last = "no member is reachable";
         while (!deadline.isExpired()) {
-            boolean here = local.serves(group);
-            MemberChoice.Member member = here ? null : members.choose(group);
+            GroupHandle.Member healthy = local.relayTarget(group);
+            boolean here = healthy == null && local.serves(group);
+            MemberChoice.Member member = here ? null : choose(group, healthy);
             try {
                 if (here) {
                     return local.call(method, request, deadline);
@@ -70,6 +73,11 @@ public final class GroupClient implements GroupCalls {
         throw Status.UNAVAILABLE
                 .withDescription("lattice: group %s does not respond: %s".formatted(group, last))
                 .asRuntimeException();
+    }
+
+    private MemberChoice.@Nullable Member choose(
+            String group, GroupHandle.@Nullable Member healthy) {
+        return healthy == null ? members.choose(group) : members.connected(group, healthy);
     }
 
     private static boolean mayPass(Status status) {

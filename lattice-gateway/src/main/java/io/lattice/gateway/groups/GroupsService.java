@@ -54,6 +54,12 @@ public final class GroupsService implements BindableService {
         return groups.apply(group) != null;
     }
 
+    /// Returns the member that stands in for this node's sick member of a group, or null.
+    GroupHandle.@Nullable Member relayTarget(String group) {
+        GroupHandle member = groups.apply(group);
+        return member == null ? null : member.relayTarget();
+    }
+
     /// Returns this node's member of a group.
     ///
     /// @throws StatusRuntimeException with UNIMPLEMENTED if this node does not serve the group

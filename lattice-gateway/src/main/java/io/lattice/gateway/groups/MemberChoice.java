@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.raft.GroupHandle;
 import io.lattice.raft.NodeChannels;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,12 @@ public final class MemberChoice {
             }
         }
         return null;
+    }
+
+    /// Returns a given member of a group, or null if it is not connected yet.
+    public @Nullable Member connected(String group, GroupHandle.Member member) {
+        Channel channel = channels.connected(member.address());
+        return channel == null ? null : new Member(group, member.nodeId(), channel);
     }
 
     /// Prefers the node that a member has named as its group's leader.

@@ -45,7 +45,6 @@ import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -193,13 +192,16 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         ChunkedRead.ReadContext context = place();
         if (stream != null && observer instanceof ServerCallStreamObserver<A> call) {
             Read<A> read = new Read<>(call, context, question, stream);
-            afterReadIndex(serializable, read::start, read::fail);
+            gate.awaitRead(serializable, true, read::start, read::fail);
             return;
         }
         Reply<A> reply = new Reply<>(observer);
         Runnable whole = () -> reply.guard(() -> reply.ok(whole(question, context)));
-        afterReadIndex(
-                serializable, () -> reply.guard(() -> context.lane().execute(whole)), reply::fail);
+        gate.awaitRead(
+                serializable,
+                false,
+                () -> reply.guard(() -> context.lane().execute(whole)),
+                reply::fail);
     }
 
     private ChunkedRead.ReadContext place() {
@@ -212,15 +214,6 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             return Objects.requireNonNull(
                     question.atOnce(context.query(view), context.keyspace(), Long.MAX_VALUE));
         }
-    }
-
-    private void afterReadIndex(
-            boolean serializable, Runnable read, Consumer<StatusRuntimeException> refused) {
-        if (serializable) {
-            read.run();
-            return;
-        }
-        gate.await(read, refused);
     }
 
     /// Serves a put for another service of this node, like [#range(RangeRequest, StreamObserver)].

@@ -5,10 +5,13 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.raft.write.ProposalFailure;
+import java.util.ArrayDeque;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -35,7 +38,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private final Permit permit;
     private final Supplier<ResponseHeader> header;
     private final Consumer<KeepAliveStream> ended;
-    private int unanswered;
+
+    /// The leases of the requests that have no response yet.
+    private final ArrayDeque<Long> unanswered = new ArrayDeque<>(1);
+
     private int toRequest;
     private boolean requestsEnded;
     private boolean over;
@@ -84,7 +90,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             if (over) {
                 return;
             }
-            unanswered++;
+            unanswered.add(request.getID());
         }
         Status refusal = inFlight.takeOrRefuse(1);
         if (refusal != null) {
@@ -126,7 +132,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (over) {
             return;
         }
-        unanswered--;
+        unanswered.removeFirstOccurrence(id);
         toRequest++;
         try {
             call.onNext(
@@ -164,7 +170,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     private void endIfDone() {
-        if (requestsEnded && unanswered == 0 && !over) {
+        if (requestsEnded && unanswered.isEmpty() && !over) {
             end();
             call.onCompleted();
         }
@@ -182,6 +188,16 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /// Ends the stream because the node is stopping. The client continues on another node.
     void stop() {
         fail(ErrorMapper.status(ProposalFailure.STOPPED).asRuntimeException());
+    }
+
+    /// Lets another member continue the stream. A lease that is renewed twice comes to no harm. Must be
+    /// called on the call's event loop.
+    synchronized void handOver() {
+        List<LeaseKeepAliveRequest> requests =
+                unanswered.stream()
+                        .map(id -> LeaseKeepAliveRequest.newBuilder().setID(id).build())
+                        .toList();
+        fail(StreamHandover.status(requests, "").asRuntimeException());
     }
 
     /// The client has gone.

@@ -11,6 +11,7 @@ import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
+import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
@@ -49,8 +50,9 @@ import io.lattice.statemachine.txn.RequestChecks;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Implements etcd's Lease gRPC service (`etcdserverpb.Lease`). Grants, revocations and renewals
@@ -69,7 +71,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final FairExecutor scans;
     private final LinearizableGate gate;
     private final GroupRenewals renewals;
-    private final Set<KeepAliveStream> streams = ConcurrentHashMap.newKeySet();
+
+    /// The open keepalive streams, with their event loops.
+    private final Map<KeepAliveStream, Executor> streams = new ConcurrentHashMap<>();
+
     private final SecureRandom random = new SecureRandom();
     private final long keysBytesMax;
     private final Pools pools;
@@ -197,7 +202,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         permit(route.keyspace()),
                         () -> header(route.keyspace()),
                         streams::remove);
-        streams.add(stream);
+        streams.put(stream, CallLoop.current());
         stream.start();
         return stream;
     }
@@ -241,7 +246,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// Ends all keepalive streams, which would otherwise last as long as their clients keep them
     /// open. Call it after the server has stopped accepting calls.
     public void stop() {
-        streams.forEach(KeepAliveStream::stop);
+        streams.keySet().forEach(KeepAliveStream::stop);
+    }
+
+    /// Lets another member continue the keepalive streams.
+    public void handOver() {
+        streams.forEach((stream, loop) -> CallLoop.later(loop, stream::handOver));
     }
 
     /// Returns the response header, which must be taken before the renewal. A later header could

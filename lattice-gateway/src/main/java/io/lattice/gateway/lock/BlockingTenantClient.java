@@ -36,6 +36,7 @@ final class BlockingTenantClient {
     private final Headers headers;
     private final KvService keys;
     private final LeaseService leases;
+    private final ParkedCalls parked = new ParkedCalls();
 
     BlockingTenantClient(GroupHandle group, Headers headers, KvService keys, LeaseService leases) {
         this.group = group;
@@ -49,6 +50,10 @@ final class BlockingTenantClient {
     /// @param rangeEnd the end of the range, or empty to watch only the key
     KeyEvents watch(ByteString key, ByteString rangeEnd, long revision) {
         return new KeyEvents(group, Tenant.current().keyspace(), key, rangeEnd, revision);
+    }
+
+    ParkedCalls parked() {
+        return parked;
     }
 
     ResponseHeader header(long revision) {

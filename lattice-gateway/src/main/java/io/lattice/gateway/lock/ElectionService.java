@@ -78,7 +78,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             }
         }
         try {
-            line.awaitTurn(calls, waiter, place.getRev() - 1);
+            calls.parked().park(() -> line.awaitTurn(calls, waiter, place.getRev() - 1));
         } catch (InterruptedException e) {
             WaitingCalls.cleanUp(() -> resign(calls, place.build()));
             throw e;
@@ -193,7 +193,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 (calls, client) -> {
                     client.place().take();
                     while (true) {
-                        follow(calls, WaitQueue.of(request.getName()), client);
+                        calls.parked()
+                                .park(() -> follow(calls, WaitQueue.of(request.getName()), client));
                     }
                 });
     }

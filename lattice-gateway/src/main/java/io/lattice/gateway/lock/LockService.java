@@ -62,7 +62,7 @@ public final class LockService extends LockGrpc.LockImplBase {
         }
         RangeResponse own;
         try {
-            line.awaitTurn(calls, place, since - 1);
+            calls.parked().park(() -> line.awaitTurn(calls, place, since - 1));
             own = calls.range(RangeRequest.newBuilder().setKey(key).build());
         } catch (InterruptedException | StatusRuntimeException e) {
             WaitingCalls.cleanUp(() -> calls.delete(key));

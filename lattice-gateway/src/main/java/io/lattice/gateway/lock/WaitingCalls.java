@@ -187,6 +187,11 @@ public final class WaitingCalls {
         void run() throws InterruptedException;
     }
 
+    /// Lets another member continue the calls that wait.
+    public void handOver() {
+        calls.parked().handOver();
+    }
+
     /// Ends all calls, which would otherwise wait for as long as their clients do.
     public void stop() {
         stopping = true;

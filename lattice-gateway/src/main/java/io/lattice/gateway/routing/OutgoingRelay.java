@@ -13,16 +13,21 @@ import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.json.CallHeaders;
 import io.lattice.gateway.lock.SessionLease;
+import io.lattice.gateway.rpc.ReadOrder;
 import io.lattice.gateway.rpc.ResponseMemory;
+import io.lattice.gateway.rpc.StreamHandover;
+import io.lattice.gateway.rpc.TokenWitness;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.peer.RelayGrpc;
 import io.lattice.proto.peer.RelayRequest;
 import io.lattice.proto.peer.RelayResponse;
 import io.lattice.proto.peer.RelayedClient;
+import io.lattice.proto.peer.TokenHolder;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +49,8 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
                             "client-api-version",
                             "grpcgateway-accept",
                             SessionLease.ID.name(),
+                            ReadOrder.DIVERTED.name(),
+                            StreamHandover.STATE.name(),
                             TenantFence.REPEATED.name())
                     .map(name -> Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER))
                     .toList();
@@ -53,9 +60,11 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
 
     private final Tenant tenant;
     private final Admitted admitted = Admitted.current();
+    private final @Nullable TokenHolder vouched = TokenWitness.VOUCHED.get();
     private final ServerCall<Q, A> call;
     private final Metadata headers;
     private final MemberChoice members;
+    private final Supplier<MemberChoice.@Nullable Member> target;
     private final Executor loop;
     private final RelayedResponses<A> responses;
     private final AuditLog.UserNote user = AuditLog.userNote();
@@ -68,12 +77,14 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
             ServerCall<Q, A> call,
             Metadata headers,
             MemberChoice members,
+            Supplier<MemberChoice.@Nullable Member> target,
             ResponseMemory.Account memory,
             Executor loop) {
         this.tenant = tenant;
         this.call = call;
         this.headers = headers;
         this.members = members;
+        this.target = target;
         this.loop = loop;
         this.responses = new RelayedResponses<>(call, memory);
         this.singleRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
@@ -84,10 +95,11 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
             ServerCall<Q, A> call,
             Metadata headers,
             MemberChoice members,
+            Supplier<MemberChoice.@Nullable Member> target,
             ResponseMemory.Account memory,
             Executor loop) {
         OutgoingRelay<Q, A> outgoing =
-                new OutgoingRelay<>(tenant, call, headers, members, memory, loop);
+                new OutgoingRelay<>(tenant, call, headers, members, target, memory, loop);
         if (outgoing.singleRequest) {
             // A second request would otherwise keep the end of the call from arriving.
             call.request(2);
@@ -98,7 +110,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
     }
 
     private void open(RelayRequest.Builder first) {
-        MemberChoice.Member member = members.choose(tenant.group());
+        MemberChoice.Member member = target.get();
         if (member == null) {
             call.close(TenantFence.FENCED, new Metadata());
             return;
@@ -129,6 +141,9 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
             if (values != null) {
                 client.putMetadata(key.name(), values.iterator().next());
             }
+        }
+        if (vouched != null) {
+            client.setTokenHolder(vouched);
         }
         admitted.addTo(client);
         return client;

@@ -12,6 +12,7 @@ import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.rpc.EndableStreams;
+import io.lattice.gateway.rpc.TokenWitness;
 import io.lattice.proto.peer.RelayGrpc;
 import io.lattice.proto.peer.RelayRequest;
 import io.lattice.proto.peer.RelayResponse;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// Implements `lattice.peer.v1.Relay` on the Raft port: it serves the calls that other nodes have
 /// admitted, with the services of a group on this node. It trusts the other node about the
 /// certificate. That node may have missed a change, so the certificate's rights are checked again
-/// here, as are tokens and permissions. It never relays a call further.
+/// here, as are tokens and permissions. It never relays a call further, so a sick member
+/// refuses it.
 ///
 /// Calls start on the event loops of the Raft port. Thread-safe.
 public final class RelayService implements BindableService {
@@ -135,6 +137,7 @@ public final class RelayService implements BindableService {
             if (services == null
                     || known == null
                     || method == null
+                    || services.diversion().target() != null
                     || !known.route().tenantId().equals(client.getTenantId())) {
                 wire.close(Status.UNIMPLEMENTED, new Metadata());
                 return null;
@@ -144,10 +147,13 @@ public final class RelayService implements BindableService {
             Admitted admitted = Admitted.relayed(client, tenant, tenants.get());
             ServerMethodDefinition<?, ?> served =
                     client.hasAdmission() ? checked(method, admitted) : method;
+            Context context = admitted.in(tenant.in(Context.current()));
             return IncomingRelay.start(
                     wire,
                     client,
-                    admitted.in(tenant.in(Context.current())),
+                    client.hasTokenHolder()
+                            ? context.withValue(TokenWitness.VOUCHED, client.getTokenHolder())
+                            : context,
                     served,
                     services.leader());
         }

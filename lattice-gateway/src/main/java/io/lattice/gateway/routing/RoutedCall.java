@@ -8,19 +8,16 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.lock.SessionLease;
+import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// One client's call, which is served by one attempt after another until the fence lets one through.
 ///
@@ -30,7 +27,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// The call belongs to its connection's event loop. An attempt may respond from any thread.
 final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
-    private static final Logger LOG = LoggerFactory.getLogger(RoutedCall.class);
+
     private static final long PAUSE_MS_MIN = 2;
     private static final long PAUSE_MS_MAX = 50;
 
@@ -67,10 +64,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         this.call = call;
         this.headers = headers;
         this.singleRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
-        this.loop =
-                Objects.requireNonNull(
-                        ThreadExecutorMap.currentExecutor(),
-                        "a call came outside of an event loop");
+        this.loop = CallLoop.current();
         Supplier<StreamControl> offered = call.getAttributes().get(StreamControl.OF_CALL);
         this.control = offered == null ? null : offered.get();
     }
@@ -259,20 +253,14 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
             if (!TenantFence.hasRefused(status)) {
                 super.close(status, trailers);
             } else if (repeatable) {
-                later(() -> refused(tenant, trailers, beganNanos));
+                CallLoop.later(loop, () -> refused(tenant, trailers, beganNanos));
             } else {
-                later(() -> {
-                    var _ = router.follow(tenant, trailers);
-                });
+                CallLoop.later(
+                        loop,
+                        () -> {
+                            var _ = router.follow(tenant, trailers);
+                        });
                 super.close(status, new Metadata());
-            }
-        }
-
-        private void later(Runnable task) {
-            try {
-                loop.execute(task);
-            } catch (RejectedExecutionException e) {
-                LOG.debug("the event loop has ended, and the call with it", e);
             }
         }
     }

@@ -21,6 +21,7 @@ import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.watch.WatchService;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
+import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import java.time.Duration;
 import java.util.List;
@@ -28,10 +29,12 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Routes each gRPC call to the Raft group that holds the call's tenant. Every group has the same
 /// set of services. If this node does not serve the group, the call is relayed to a node that does.
+/// The same happens while its own member is sick ([Diversion]).
 ///
 /// A call that the fence has refused, or that found no such node, has left no trace. It is routed
 /// again until the request timeout, because etcd's clients do not repeat a write. A call with any
@@ -114,7 +117,10 @@ public final class TenantRouter {
 
     private <Q, A> ServerMethodDefinition<Q, A> routed(MethodDescriptor<Q, A> method) {
         return ServerMethodDefinition.create(
-                method, (call, headers) -> RoutedCall.start(this, call, headers));
+                method,
+                method.getType().clientSendsOneMessage()
+                        ? (call, headers) -> RoutedCall.start(this, call, headers)
+                        : (call, headers) -> ResumableStream.start(this, call, headers));
     }
 
     /// Starts one attempt of a call, in the context of its tenant.
@@ -127,19 +133,15 @@ public final class TenantRouter {
         }
         GroupServices services = groups.apply(tenant.group());
         if (services == null) {
-            counts.relayed().increment();
+            return this.<Q, A>relay(tenant, () -> members.choose(tenant.group()), loop)
+                    .startCall(call, headers);
+        }
+        GroupHandle.Member healthy =
+                services.diversion().target(call.getMethodDescriptor().getFullMethodName());
+        if (healthy != null) {
             ServerCallHandler<Q, A> relay =
-                    (attempt, metadata) ->
-                            OutgoingRelay.start(
-                                    tenant,
-                                    attempt,
-                                    metadata,
-                                    members,
-                                    memory.of(tenant.keyspace()),
-                                    loop);
-            return TenantFence.isLasting(call.getMethodDescriptor())
-                    ? relayed.guard(call, headers, relay, () -> stopping ? STOPPED : null)
-                    : relay.startCall(call, headers);
+                    relay(tenant, () -> members.connected(tenant.group(), healthy), loop);
+            return services.diversion().through(healthy, relay).startCall(call, headers);
         }
         ServerMethodDefinition<Q, A> target =
                 (ServerMethodDefinition<Q, A>)
@@ -147,6 +149,25 @@ public final class TenantRouter {
                                 services.methods()
                                         .get(call.getMethodDescriptor().getFullMethodName()));
         return target.getServerCallHandler().startCall(call, headers);
+    }
+
+    private <Q, A> ServerCallHandler<Q, A> relay(
+            Tenant tenant, Supplier<MemberChoice.@Nullable Member> target, Executor loop) {
+        counts.relayed().increment();
+        ServerCallHandler<Q, A> relay =
+                (call, headers) ->
+                        OutgoingRelay.start(
+                                tenant,
+                                call,
+                                headers,
+                                members,
+                                target,
+                                memory.of(tenant.keyspace()),
+                                loop);
+        return (call, headers) ->
+                TenantFence.isLasting(call.getMethodDescriptor())
+                        ? relayed.guard(call, headers, relay, () -> stopping ? STOPPED : null)
+                        : relay.startCall(call, headers);
     }
 
     /// Learns from the fence's refusal where the tenant has gone. Returns whether that is news to the

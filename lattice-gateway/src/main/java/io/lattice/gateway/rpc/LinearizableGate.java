@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.raft.read.ReadIndex;
+import io.lattice.raft.write.ProposalFailure;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// manifest is fresh enough, the Raft group has a leader, and a read index has confirmed that
 /// leader. The manifest is the cluster configuration that the node caches from the control plane.
 /// A request is refused at once if the manifest is too old, and otherwise waits for the read index
-/// until its timeout. Serializable reads bypass this gate.
+/// until its timeout. Serializable reads wait only if the [ReadOrder] requires it.
 ///
 /// The gate also offers weaker checks. [#awaitApplied] ignores the manifest and only waits for a
 /// read index, and [#administration] applies a separate freshness rule for administrative calls.
@@ -24,6 +25,7 @@ public final class LinearizableGate {
     private final ManifestSource manifests;
     private final ReadIndex readIndex;
     private final Duration timeout;
+    private final ReadOrder order;
 
     /// Creates the gate for one Raft group.
     ///
@@ -32,28 +34,55 @@ public final class LinearizableGate {
         this.manifests = manifests;
         this.readIndex = readIndex;
         this.timeout = timeout;
+        this.order = new ReadOrder(readIndex, timeout);
+    }
+
+    public ReadOrder order() {
+        return order;
     }
 
     /// Runs `ready` once this node has applied all writes acknowledged before this call, or else
     /// calls `refused`. Either callback may run on any thread. The manifest must be fresh enough
     /// both when the read arrives and when it is served.
     public void await(Runnable ready, Consumer<StatusRuntimeException> refused) {
-        StatusRuntimeException refusal = linearizable();
+        awaitRead(false, false, ready, refused);
+    }
+
+    /// Waits like [#await], for a read of keys.
+    ///
+    /// @param repeatable whether the read is all that its call does, so that a sick member may give
+    ///     the call back to the router
+    public void awaitRead(
+            boolean serializable,
+            boolean repeatable,
+            Runnable ready,
+            Consumer<StatusRuntimeException> refused) {
+        if (serializable && !order.needsReadIndex()) {
+            ready.run();
+            return;
+        }
+        StatusRuntimeException refusal = serializable ? null : linearizable();
         if (refusal != null) {
             refused.accept(refusal);
             return;
         }
-        readIndex.await(
-                System.nanoTime() + timeout.toNanos(),
+        long deadline = System.nanoTime() + timeout.toNanos();
+        Runnable applied =
                 () -> {
-                    StatusRuntimeException late = linearizable();
+                    StatusRuntimeException late = serializable ? null : linearizable();
                     if (late == null) {
                         ready.run();
                     } else {
                         refused.accept(late);
                     }
-                },
-                failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException()));
+                };
+        Consumer<ProposalFailure> failed =
+                failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException());
+        if (repeatable) {
+            readIndex.awaitRepeatable(deadline, applied, failed);
+        } else {
+            readIndex.await(deadline, applied, failed);
+        }
     }
 
     /// Waits like [#await], for a watch without a start revision.

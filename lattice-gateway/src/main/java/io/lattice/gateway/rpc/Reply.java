@@ -57,4 +57,9 @@ public final class Reply<T> {
             fail(ErrorMapper.status(e));
         }
     }
+
+    /// Returns whether the response goes to a client, and not to another service of this node.
+    public boolean isForClient() {
+        return observer instanceof ServerCallStreamObserver<?>;
+    }
 }

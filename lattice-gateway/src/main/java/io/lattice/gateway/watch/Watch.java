@@ -1,5 +1,11 @@
 package io.lattice.gateway.watch;
 
+import com.google.protobuf.ByteString;
+import io.lattice.proto.etcdserverpb.WatchCreateRequest;
+import io.lattice.proto.etcdserverpb.WatchCreateRequest.FilterType;
+import io.lattice.proto.etcdserverpb.WatchRequest;
+import io.lattice.statemachine.inspect.Prefixes;
+import io.lattice.statemachine.mvcc.RecordCodec;
 import io.lattice.statemachine.watch.Watcher;
 
 /// The state that a watch stream keeps for one watcher: its fragment and progress options, and how
@@ -33,6 +39,30 @@ final class Watch {
 
     boolean wantsFragments() {
         return fragments;
+    }
+
+    /// Returns the request that creates this watch on another stream.
+    WatchRequest resumeAt(long revision) {
+        Watcher.Spec spec = watcher.spec();
+        WatchCreateRequest.Builder create =
+                WatchCreateRequest.newBuilder()
+                        .setWatchId(spec.id())
+                        .setKey(RecordCodec.userKey(spec.range().lower()))
+                        .setStartRevision(revision)
+                        .setPrevKv(spec.wantsPrevious())
+                        .setFragment(fragments)
+                        .setProgressNotify(notifies);
+        if (!spec.range().isSingle()) {
+            ByteString end = RecordCodec.userKey(spec.range().upper());
+            create.setRangeEnd(end.isEmpty() ? Prefixes.end(end) : end);
+        }
+        if (spec.skipsPuts()) {
+            create.addFilters(FilterType.NOPUT);
+        }
+        if (spec.skipsDeletions()) {
+            create.addFilters(FilterType.NODELETE);
+        }
+        return WatchRequest.newBuilder().setCreateRequest(create).build();
     }
 
     /// Records that events were sent, so that the next progress notification is skipped.

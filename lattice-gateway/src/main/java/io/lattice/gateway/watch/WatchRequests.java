@@ -3,6 +3,7 @@ package io.lattice.gateway.watch;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.proto.etcdserverpb.WatchCancelRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest.FilterType;
@@ -14,12 +15,15 @@ import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.watch.Subscriber;
 import io.lattice.statemachine.watch.Watcher;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +73,9 @@ final class WatchRequests {
     private boolean closed;
     private long nextId;
 
+    /// How many of the next create requests continue watches that the client already has.
+    private int resuming;
+
     private static final class Waiting {
         private final WatchRequest request;
         private boolean ready;
@@ -110,6 +117,35 @@ final class WatchRequests {
     @Nullable Watch watch(Watcher watcher) {
         Watch watch = watches.get(watcher.id());
         return watch != null && watch.watcher() == watcher ? watch : null;
+    }
+
+    /// Prepares for the requests of another member's [#handover]. No request may have been added yet.
+    void continueFrom(Resumption resumption) {
+        resuming = resumption.watches();
+        nextId = resumption.nextId();
+    }
+
+    /// Returns the status with which another member continues the watches and the waiting requests, or
+    /// null if that is not possible at the moment. All events that were taken must have been sent.
+    @Nullable Status handover() {
+        if (resuming > 0 || waiting.stream().anyMatch(request -> request.refusal != null)) {
+            return null;
+        }
+        if (hasOvertaken()) {
+            // The other member could not confirm the cancellation of such a watch.
+            return StreamHandover.INTERRUPTED;
+        }
+        List<WatchRequest> requests = new ArrayList<>();
+        for (Watch watch : watches.values()) {
+            OptionalLong revision = subscriber.resumeRevision(watch.watcher());
+            if (revision.isEmpty()) {
+                return null;
+            }
+            requests.add(watch.resumeAt(revision.getAsLong()));
+        }
+        Resumption resumption = new Resumption(requests.size(), nextId);
+        waiting.forEach(request -> requests.add(request.request));
+        return StreamHandover.status(requests, resumption.encode());
     }
 
     void noteOvertaken() {
@@ -236,7 +272,7 @@ final class WatchRequests {
             refuse(TOO_MANY);
             return;
         }
-        if (id == 0) {
+        if (id == 0 && resuming == 0) {
             id = freeId();
         }
         Watcher watcher =
@@ -258,6 +294,11 @@ final class WatchRequests {
                         served.places));
         served.places = 0;
         stream.noteWatcher();
+        if (resuming > 0) {
+            watcher.markResumed();
+            resuming--;
+            return;
+        }
         outbox.answer(
                 WatchResponse.newBuilder()
                         .setHeader(context.header().apply(watcher.createdAt()))
@@ -284,6 +325,11 @@ final class WatchRequests {
     }
 
     private void refuse(String reason) {
+        if (resuming > 0) {
+            // The client expects no response. It learns the reason when it creates the watch again.
+            stream.end(StreamHandover.INTERRUPTED);
+            return;
+        }
         outbox.answer(
                 WatchResponse.newBuilder()
                         .setHeader(context.header().apply(subscriber.revision()))

@@ -95,7 +95,12 @@ public final class WatchService implements BindableService {
                             call.getAttributes().get(StreamControl.OF_CALL);
                     StreamControl stream = control == null ? StreamControl.NONE : control.get();
                     return ServerCalls.<WatchRequest, WatchFrame>asyncBidiStreamingCall(responses ->
-                                    open(responses, packs, stream, call.getAttributes()))
+                                    open(
+                                            responses,
+                                            packs,
+                                            stream,
+                                            call.getAttributes(),
+                                            Resumption.of(metadata)))
                             .startCall(call, metadata);
                 };
         return ServerServiceDefinition.builder(
@@ -120,7 +125,8 @@ public final class WatchService implements BindableService {
             StreamObserver<WatchFrame> responses,
             boolean packs,
             StreamControl control,
-            Attributes client) {
+            Attributes client,
+            Resumption resumption) {
         WatchStream stream =
                 WatchStream.open(
                         (ServerCallStreamObserver<WatchFrame>) responses,
@@ -129,6 +135,7 @@ public final class WatchService implements BindableService {
                         control,
                         permit(Tenant.current().keyspace()),
                         streams::remove);
+        stream.continueFrom(resumption);
         streams.add(stream, Tenant.current().keyspace(), client);
         if (stopping) {
             stream.cutOff(ErrorMapper.status(ProposalFailure.STOPPED));
@@ -161,6 +168,11 @@ public final class WatchService implements BindableService {
     public CompletableFuture<WatchersResponse.Builder> describe(
             int keyspace, WatchersRequest request) {
         return streams.describe(keyspace, request.getFrom());
+    }
+
+    /// Lets another member continue the streams. Those with events to send stay until a later call.
+    public void handOver() {
+        streams.all().forEach(WatchStream::handOver);
     }
 
     /// Ends all streams, which would otherwise last as long as their clients keep them open. The

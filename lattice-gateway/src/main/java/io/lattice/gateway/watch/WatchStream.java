@@ -481,6 +481,27 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
                 () -> StreamDirectory.describe(subscriber, requests.watches()), thread::run);
     }
 
+    /// Continues another member's stream. Must be called before the first request arrives.
+    void continueFrom(Resumption resumption) {
+        requests.continueFrom(resumption);
+    }
+
+    /// Lets another member continue the stream, provided that the client has been sent all that this
+    /// member has. May be called from any thread.
+    void handOver() {
+        thread.later(() -> guarded(this::handOverIfDrained));
+    }
+
+    private void handOverIfDrained() {
+        pump();
+        if (!ended && outbox.isEmpty() && !parts.isBusy() && !readingHistory) {
+            Status handover = requests.handover();
+            if (handover != null) {
+                end(handover);
+            }
+        }
+    }
+
     /// Ends the stream with an error. May be called from any thread.
     public void cutOff(Status status) {
         thread.run(() -> end(status));

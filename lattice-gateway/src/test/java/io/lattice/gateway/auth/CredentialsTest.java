@@ -7,10 +7,12 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.TestPools;
+import io.lattice.gateway.rpc.TokenWitness;
 import io.lattice.gateway.security.SignMethod;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.Requester;
+import io.lattice.proto.peer.TokenHolder;
 import io.lattice.statemachine.auth.AuthState;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,6 +78,24 @@ class CredentialsTest {
         assertThatThrownBy(() -> userOf(call)).hasMessage("etcdserver: invalid auth token");
         assertThatThrownBy(() -> userOf(Credentials.lasting(call)))
                 .as("a call that comes now")
+                .hasMessage("etcdserver: invalid auth token");
+    }
+
+    @Test
+    void anotherMemberVouchesForATokenOnlyUntilTheUsersChange() throws Exception {
+        SimpleTokens tokens =
+                new SimpleTokens(Duration.ofSeconds(300), () -> 0, TestPools.of(Limit.TOKENS, 1));
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "forgotten.1");
+        TokenHolder holder = TokenHolder.newBuilder().setUser("ann").setAuthRevision(7).build();
+
+        Credentials caller =
+                Context.ROOT
+                        .withValue(TokenWitness.VOUCHED, holder)
+                        .call(() -> new Credentials(tokens, TestTenants.of(1), headers, null));
+
+        assertThat(caller.in(USERS).name()).isEqualTo("ann");
+        assertThatThrownBy(() -> caller.in(AuthState.of(true, 8, List.of(), List.of())))
                 .hasMessage("etcdserver: invalid auth token");
     }
 

@@ -17,9 +17,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /// are caught up. Thread-safe.
 ///
 /// A leader that merely steps down may win the next election itself. So leadership is first offered
-/// to a specific follower: the one with the longest log among those that responded recently.
+/// to a specific follower: the healthiest one with the longest log among those that responded recently.
 ///
 /// Transfers run on a dedicated thread, `lattice-leadership`, because they need Ratis' lock, which
 /// a hung disk can keep held for a long time. Only one transfer for the watchdog or for balancing
@@ -45,6 +47,7 @@ public final class Leadership implements AutoCloseable {
     private final RatisCalls calls;
     private final RaftView view;
     private final Supplier<List<Follower>> followers;
+    private final ToIntFunction<String> handicaps;
     private final long answeredMsMax;
     private volatile @Nullable Long relievedNanos;
     private final AtomicBoolean underWay = new AtomicBoolean();
@@ -52,13 +55,16 @@ public final class Leadership implements AutoCloseable {
 
     /// Creates the leadership control of one group.
     ///
+    /// @param handicaps returns how much speaks against a voter as the leader
     /// @param answeredMsMax the longest time that a follower may have been silent and still be
     ///     chosen as the next leader
     public Leadership(
             RatisCalls calls,
             RaftView view,
             Supplier<List<Follower>> followers,
+            ToIntFunction<String> handicaps,
             long answeredMsMax) {
+        this.handicaps = handicaps;
         this.calls = calls;
         this.view = view;
         this.followers = followers;
@@ -111,6 +117,39 @@ public final class Leadership implements AutoCloseable {
         LOG.info("handing leadership to {}", raftId);
         return onThread(() -> Optional.of(transfer(raftId)))
                 .whenComplete((done, e) -> underWay.set(false));
+    }
+
+    /// Starts to transfer leadership to the best of some voters. This node stays the leader if that fails.
+    ///
+    /// @return false if no transfer is possible at the moment
+    public boolean handOverTo(Predicate<String> wanted, String reason) {
+        String successor = successor(wanted).orElse(null);
+        if (successor == null
+                || underWay.get()
+                || !view.isReadyLeader()
+                || !view.isInForce(view.configuration())) {
+            return false;
+        }
+        LOG.info("giving up leadership: {}", reason);
+        var _ = moveTo(successor);
+        return true;
+    }
+
+    /// Stands for election without waiting for the election timeout, unless the term of the leader
+    /// that has exited is over. Returns immediately.
+    public void succeed(String leader, long term) {
+        thread.execute(() -> {
+            try {
+                TermIndex last = view.lastEntry();
+                if (last != null && last.getTerm() == term && calls.startElection(leader, last)) {
+                    LOG.info(
+                            "standing for election, because the port of the leader {} refuses connections",
+                            leader);
+                }
+            } catch (IOException | IllegalStateException e) {
+                LOG.debug("the group is closing", e);
+            }
+        });
     }
 
     private CompletableFuture<Boolean> onThread(
@@ -172,11 +211,15 @@ public final class Leadership implements AutoCloseable {
         return successor(_ -> true);
     }
 
-    /// Returns the voter with the longest log among those that match `wanted` and responded
-    /// recently.
+    /// Returns the healthiest voter with the longest log among those that match `wanted` and responded
+    /// recently. Voters that are caught up come first.
     public Optional<String> successor(Predicate<String> wanted) {
+        Set<String> caughtUp = keepUp();
         return heard().filter(f -> wanted.test(f.raftId()))
-                .max(Comparator.comparingLong(Follower::matchIndex))
+                .max(
+                        Comparator.comparing((Follower f) -> caughtUp.contains(f.raftId()))
+                                .thenComparingInt(f -> -handicaps.applyAsInt(f.raftId()))
+                                .thenComparingLong(Follower::matchIndex))
                 .map(Follower::raftId);
     }
 

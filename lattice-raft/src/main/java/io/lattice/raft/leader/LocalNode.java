@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /// Connects the [Watchdog] to this node's member of one Raft group. It collects the member's health
 /// readings and carries out the watchdog's actions. Used by the Raft ticker thread.
 ///
 /// @param workedMs supplies the CPU time that the apply thread has used, in milliseconds
+/// @param stalledDisks tests whether another voter reports that its disk has stalled
 /// @param fatal ends the process
 public record LocalNode(
         RaftView view,
@@ -27,6 +29,7 @@ public record LocalNode(
         Proposer proposer,
         PeerSender peers,
         Leadership leadership,
+        Predicate<String> stalledDisks,
         BiConsumer<String, Throwable> fatal)
         implements Watchdog.Node {
 
@@ -61,6 +64,11 @@ public record LocalNode(
         } catch (IOException e) {
             throw new UncheckedIOException("term and vote can't be read", e);
         }
+    }
+
+    @Override
+    public boolean hasStalledDisk(String raftId) {
+        return stalledDisks.test(raftId);
     }
 
     @Override

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// up leadership. It covers the cases that Ratis detects late or not at all:
 ///
 /// - A majority of the voters is silent while writes keep the leader busy.
-/// - A disk no longer completes writes.
+/// - A disk no longer completes writes, and the comparison of health has found no successor.
 /// - Ratis no longer accepts entries.
 /// - A follower gets no entries, because its appender thread has died or is mistaken about the
 ///   follower's log.
@@ -59,7 +59,7 @@ public final class Watchdog {
 
     /// How long a responsive follower may store none of the committed entries that it lacks. The
     /// leader may be unable to read the entries, or mistaken about the follower's log, and the next
-    /// leader starts from scratch. A follower with a hung disk has the same symptoms. The time
+    /// leader starts from scratch. A follower that reports a stalled disk is exempt. The time
     /// that the entries in flight take on a very slow link is added.
     static final Duration STUCK = Duration.ofSeconds(20);
 
@@ -75,6 +75,9 @@ public final class Watchdog {
     /// The readings and actions of the local node that the watchdog needs. No method may block.
     interface Node {
         Vitals vitals();
+
+        /// Returns whether another voter reports that its disk has stalled.
+        boolean hasStalledDisk(String raftId);
 
         /// Gives up leadership, in the background.
         void handOver(String reason);
@@ -206,7 +209,7 @@ public final class Watchdog {
     private @Nullable String unfit(Vitals vitals, long syncingNanos, long applyingNanos) {
         // A lone voter would only elect itself again.
         boolean others = !vitals.voters().isMajority(Set.of(self));
-        if (others && syncingNanos >= DISK_SLOW.toNanos()) {
+        if (others && syncingNanos >= DISK_SLOW.toNanos() && !mostDisksStall(vitals)) {
             return "the log has not been synced for " + millis(syncingNanos);
         }
         if (others && applyingNanos >= DISK_SLOW.toNanos()) {
@@ -223,6 +226,14 @@ public final class Watchdog {
             return "a majority of the voters is silent";
         }
         return null;
+    }
+
+    /// Returns whether no other leader could commit either.
+    private boolean mostDisksStall(Vitals vitals) {
+        Set<String> working = vitals.voters().all();
+        boolean othersStall = working.removeIf(node::hasStalledDisk);
+        working.remove(self);
+        return othersStall && !vitals.voters().isMajority(working);
     }
 
     private static String millis(long nanos) {
@@ -276,6 +287,7 @@ public final class Watchdog {
                     follower.matchIndex() >= vitals.log().committed()
                             || follower.heardMs() > silenceMsMax
                             || takesSnapshot(follower, vitals)
+                            || node.hasStalledDisk(id)
                             || !vitals.isMember(id)
                             || leadingNanos == 0;
             long nanos =

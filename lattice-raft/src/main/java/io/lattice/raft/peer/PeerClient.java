@@ -1,5 +1,6 @@
 package io.lattice.raft.peer;
 
+import com.google.common.base.Throwables;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
@@ -9,6 +10,7 @@ import io.grpc.stub.StreamObserver;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.TermRequest;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,6 +68,7 @@ final class PeerClient implements AutoCloseable {
     private long lastPingNanos;
     private long lastOpenedNanos;
     private boolean closed;
+    private LinkState link = LinkState.CLOSED;
 
     /// The time allowed for the large requests that may still be on their way.
     private long transferNanos;
@@ -190,6 +193,10 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
+    synchronized LinkState state() {
+        return link == LinkState.OPEN && transferNanos > 0 ? LinkState.TRANSFERRING : link;
+    }
+
     private Stream openStream() {
         Stream open = stream;
         if (open != null) {
@@ -282,6 +289,7 @@ final class PeerClient implements AutoCloseable {
                     return;
                 }
                 lastReplyNanos = clock.getAsLong();
+                link = LinkState.OPEN;
                 if (reply.getId() >= lastLargeId) {
                     transferNanos = 0;
                 }
@@ -298,18 +306,28 @@ final class PeerClient implements AutoCloseable {
             if (!replied) {
                 failing.run();
             }
-            ended();
+            ended(isRefusal(t) ? LinkState.REFUSED : LinkState.CLOSED);
         }
 
         @Override
         public void onCompleted() {
-            ended();
+            ended(LinkState.CLOSED);
         }
 
-        private void ended() {
+        private static boolean isRefusal(Throwable failure) {
+            Throwable cause = Throwables.getRootCause(failure);
+            // A timeout is a ConnectException too.
+            return cause instanceof ConnectException
+                    && String.valueOf(cause.getMessage()).contains("Connection refused");
+        }
+
+        private void ended(LinkState found) {
             List<Consumer<@Nullable PeerReply>> failed;
             synchronized (PeerClient.this) {
                 ended = true;
+                if (stream == null || stream == this) {
+                    link = found;
+                }
                 if (stream != this) {
                     return;
                 }

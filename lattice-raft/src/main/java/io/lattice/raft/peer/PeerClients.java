@@ -92,6 +92,12 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         }
     }
 
+    /// Returns the state of the connection to a node, without opening one.
+    public LinkState state(String nodeId) {
+        Connection connection = connections.get(nodeId);
+        return connection == null ? LinkState.CLOSED : connection.client().state();
+    }
+
     private @Nullable PeerClient client(String nodeId) {
         String address = addressOf.apply(nodeId);
         return address == null

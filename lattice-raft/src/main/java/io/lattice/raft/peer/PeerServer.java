@@ -10,6 +10,7 @@ import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
+import io.lattice.proto.peer.HealthReport;
 import io.lattice.proto.peer.JoinReply;
 import io.lattice.proto.peer.JoinRequest;
 import io.lattice.proto.peer.LeaveReply;
@@ -28,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,6 +79,11 @@ public final class PeerServer {
         /// Responds once all voters have the log on disk up to an index. The response is the index
         /// that they have all reached, or 0 on timeout.
         void stored(long index, LongConsumer callback);
+
+        /// Takes another node's health report. Returns this node's, or null if it has none for that node.
+        default @Nullable HealthReport health(HealthReport theirs) {
+            return null;
+        }
     }
 
     private PeerServer() {}
@@ -117,6 +124,9 @@ public final class PeerServer {
                     TermRequest term = request.getTerm();
                     if (term.hasCommitted()) {
                         handler.committed(term.getCommitted());
+                    } else if (term.hasHealth()) {
+                        HealthReport own = handler.health(term.getHealth());
+                        send(own == null ? reply : reply.setHealth(own));
                     } else if (term.hasHash()) {
                         handler.hash(term.getHash(), hash -> send(reply.setHash(hash)));
                     } else {

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -23,6 +25,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.MemberRoles;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -225,6 +228,22 @@ public final class RatisCalls implements LocalDivision {
                                 .setServersInNewConf(changed.voters())
                                 .setListenersInNewConf(changed.listeners())
                                 .build()));
+    }
+
+    /// Makes this follower stand for election, as a leader's transfer does. Returns false if it has
+    /// reached a later term than that of the given entry, or is no follower.
+    public boolean startElection(String leader, TermIndex lastEntry) throws IOException {
+        RaftRpcRequestProto.Builder address =
+                RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(RaftPeerId.valueOf(leader).toByteString())
+                        .setReplyId(server.getId().toByteString())
+                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(groupId));
+        StartLeaderElectionRequestProto request =
+                StartLeaderElectionRequestProto.newBuilder()
+                        .setServerRequest(address)
+                        .setLeaderLastEntry(lastEntry.toProto())
+                        .build();
+        return server.startLeaderElection(request).getServerReply().getSuccess();
     }
 
     /// Gives up leadership.

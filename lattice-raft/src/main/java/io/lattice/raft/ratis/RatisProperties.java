@@ -89,6 +89,8 @@ public final class RatisProperties {
         // A full log queue blocks under the server's lock, so writes are refused before it is full.
         RaftServerConfigKeys.Log.setQueueElementLimit(p, 4096);
         RaftServerConfigKeys.Write.setElementLimit(p, PERMITS);
+        // By default, a follower that catches up fsyncs after every 128 entries.
+        RaftServerConfigKeys.Log.setForceSyncNum(p, AppendBatch.ENTRIES_MAX);
         // With it on, a dead follower stops commits.
         RaftServerConfigKeys.Write.setFollowerGapRatioMax(p, -1f);
         // Either of these would advance past a failed sync.

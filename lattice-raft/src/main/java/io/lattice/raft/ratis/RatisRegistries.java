@@ -6,6 +6,7 @@ import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.SlidingWindowReservoir;
 import com.codahale.metrics.Timer;
 import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.raft.metrics.FsyncTimer;
 import io.lattice.raft.metrics.LibraryMetrics;
 import io.lattice.statemachine.metrics.ExponentialHistogram;
 import java.util.Collection;
@@ -68,6 +69,17 @@ public final class RatisRegistries extends MetricRegistries {
                 .map(r -> r.syncs)
                 .findFirst()
                 .orElseGet(DurationHistogram::ofDisk);
+    }
+
+    /// Returns the timer of a member's log flushes, which include the fsync of the log's folder.
+    ///
+    /// @param member the member's Raft identity and group, as Ratis' metrics name them
+    public static FsyncTimer flushes(String member) {
+        return own().registries.values().stream()
+                .filter(r -> r.isOf(LOG_WORKER, member))
+                .map(r -> r.flushes)
+                .findFirst()
+                .orElseGet(FsyncTimer::new);
     }
 
     /// Returns the last index that a follower is known to have, according to the leader's appender
@@ -166,6 +178,7 @@ public final class RatisRegistries extends MetricRegistries {
         private final MetricRegistryInfo info;
         private final MetricRegistry metrics = new MetricRegistry();
         private final DurationHistogram syncs = DurationHistogram.ofDisk();
+        private final FsyncTimer flushes = new FsyncTimer();
 
         /// The duration of the flush with which the current write ended, or 0. Confined to the log
         /// writer thread.
@@ -196,14 +209,28 @@ public final class RatisRegistries extends MetricRegistries {
         @Override
         public Timekeeper timer(String name) {
             Timer timer = metrics.timer(name, () -> new Timer(new SlidingWindowReservoir(SAMPLES)));
-            LongConsumer further =
-                    switch (info.getMetricsComponentName().equals(LOG_WORKER) ? name : "") {
-                        case SYNC_TIME -> syncs::record;
-                        case FLUSH_TIME -> nanos -> flushNanos = nanos;
-                        case WRITE_TIME -> this::written;
-                        default -> _ -> {};
-                    };
+            return switch (info.getMetricsComponentName().equals(LOG_WORKER) ? name : "") {
+                case SYNC_TIME -> timekeeper(timer, syncs::record);
+                case FLUSH_TIME -> () -> beginFlush(timer);
+                case WRITE_TIME -> timekeeper(timer, this::written);
+                default -> timekeeper(timer, _ -> {});
+            };
+        }
+
+        private static Timekeeper timekeeper(Timer timer, LongConsumer further) {
             return () -> new TimerContext(timer, further, System.nanoTime());
+        }
+
+        private TimerContext beginFlush(Timer timer) {
+            long began = System.nanoTime();
+            flushes.begin(began);
+            return new TimerContext(
+                    timer,
+                    nanos -> {
+                        flushNanos = nanos;
+                        flushes.end(began + nanos);
+                    },
+                    began);
         }
 
         private void written(long nanos) {

@@ -90,7 +90,8 @@ record RatisTransport(
                                     transport.elections,
                                     transport.installing,
                                     transport.forgottenAfter,
-                                    transport.stored)),
+                                    transport.stored,
+                                    group -> transport.votes.sync(group.getUuid()))),
                     transport.votes,
                     transport.elections,
                     transport.channels);

@@ -1,5 +1,6 @@
 package io.lattice.raft.ratis;
 
+import io.lattice.raft.ratis.AppendBatch.Waiting;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
@@ -14,8 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -30,6 +35,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.SnapshotInstallation;
 import org.apache.ratis.util.ProtoUtils;
+import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serializes incoming AppendEntries requests, so that the Ratis server handles one request with
@@ -57,9 +63,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [Confirmations] performs the appends and decides what is acknowledged.
 ///
-/// Heartbeats bypass the queue. Serializing costs no throughput: the leader spaces its entries by
-/// the time that a follower needs for one, and a follower that is catching up has the next request
-/// queued. If the queue is full, a request fails and the leader retries it.
+/// Heartbeats bypass the queue. The requests that have queued up are stored together
+/// ([AppendBatch]), so a follower with a slow disk keeps up.
+/// If the queue is full, a request fails and the leader retries it.
 final class SerializedAppends {
     /// The maximum length of a group's queue. It exceeds a leader's requests in flight, so only
     /// retries can fill it.
@@ -77,7 +83,16 @@ final class SerializedAppends {
     private final Predicate<RaftGroupId> installing;
     private final Duration forgottenAfter;
     private final Consumer<RaftGroupId> stored;
+    private final Consumer<RaftGroupId> syncVote;
     private final Confirmations confirmations;
+
+    /// Requests that may fsync a term under Ratis' lock share a group's read lock. An event loop enters
+    /// Ratis only if it gets the write lock at once, so it keeps relaying clients while the disk hangs.
+    private final Map<RaftGroupId, ReadWriteLock> termChanges = new ConcurrentHashMap<>();
+
+    /// The latest term of each group that is known to be on disk. A leader that steps down shows its new
+    /// term while it still waits for the fsync, under Ratis' lock.
+    private final Map<RaftGroupId, Long> storedTerms = new ConcurrentHashMap<>();
 
     /// The queue of each group that is appending.
     private final Map<RaftGroupId, Turns> busy = new HashMap<>();
@@ -90,7 +105,7 @@ final class SerializedAppends {
 
         boolean isFull() {
             return waiting.size() == WAITING_MAX
-                    || waiting.stream().mapToLong(turn -> turn.request.getSerializedSize()).sum()
+                    || waiting.stream().mapToLong(turn -> turn.request().getSerializedSize()).sum()
                             >= WAITING_BYTES_MAX;
         }
     }
@@ -100,8 +115,10 @@ final class SerializedAppends {
             ElectionGuard elections,
             Predicate<RaftGroupId> installing,
             Duration forgottenAfter,
-            Consumer<RaftGroupId> stored) {
+            Consumer<RaftGroupId> stored,
+            Consumer<RaftGroupId> syncVote) {
         this.stored = stored;
+        this.syncVote = syncVote;
         this.elections = elections;
         this.server = server;
         this.confirmations = new Confirmations(server, this::isAppending);
@@ -117,14 +134,17 @@ final class SerializedAppends {
     ///     pending appends when it installs a snapshot or closes a group, and never responds to
     ///     them
     /// @param stored is called when more of a group's log is on disk; must not block
+    /// @param syncVote makes a group's term and vote durable, so that no event loop has to
     static RaftServer before(
             RaftServer server,
             ElectionGuard elections,
             Predicate<RaftGroupId> installing,
             Duration forgottenAfter,
-            Consumer<RaftGroupId> stored) {
+            Consumer<RaftGroupId> stored,
+            Consumer<RaftGroupId> syncVote) {
         SerializedAppends turns =
-                new SerializedAppends(server, elections, installing, forgottenAfter, stored);
+                new SerializedAppends(
+                        server, elections, installing, forgottenAfter, stored, syncVote);
         return (RaftServer)
                 Proxy.newProxyInstance(
                         RaftServer.class.getClassLoader(),
@@ -216,7 +236,8 @@ final class SerializedAppends {
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
         RequestVoteReplyProto refusal = elections.refusal(request);
-        return refusal != null ? refusal : confirmations.vote(request);
+        RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
+        return refusal != null ? refusal : changingTerm(group, () -> confirmations.vote(request));
     }
 
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
@@ -237,7 +258,7 @@ final class SerializedAppends {
                 }
                 Waiting turn = new Waiting(request, new CompletableFuture<>());
                 turns.waiting.add(turn);
-                return turn.reply;
+                return turn.reply();
             }
             begun = new Turns();
             busy.put(group, begun);
@@ -247,24 +268,54 @@ final class SerializedAppends {
 
     private CompletableFuture<AppendEntriesReplyProto> appendNow(
             RaftGroupId group, AppendEntriesRequestProto request) throws IOException {
-        if (!changesRole(group, request)) {
-            return confirmations.append(request);
+        Lock quick = termChanges(group).writeLock();
+        if (quick.tryLock()) {
+            try {
+                if (!changesRole(group, request)) {
+                    return confirmations.append(request);
+                }
+            } finally {
+                quick.unlock();
+            }
         }
         CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
+        Attempt append = () -> changingTerm(group, () -> confirmations.append(request));
         Thread.ofVirtual()
                 .name("append-to-follow")
-                .start(() -> answer(reply, () -> confirmations.append(request)));
+                .start(() -> answer(append, reply::complete, reply::completeExceptionally));
         return reply;
     }
 
-    /// Returns whether a request changes this node's role or term. Returns false if the group is
+    private ReadWriteLock termChanges(RaftGroupId group) {
+        return termChanges.computeIfAbsent(group, _ -> new ReentrantReadWriteLock());
+    }
+
+    /// Handles a request that may store a term or a vote.
+    private <T> T changingTerm(RaftGroupId group, CheckedSupplier<T, IOException> request)
+            throws IOException {
+        long term = server.getDivision(group).getInfo().getCurrentTerm();
+        Lock slow = termChanges(group).readLock();
+        slow.lock();
+        try {
+            T response = request.get();
+            syncVote.accept(group);
+            storedTerms.put(group, term);
+            return response;
+        } finally {
+            slow.unlock();
+        }
+    }
+
+    /// Returns whether a request meets a change of this node's role or term. Returns false if the group is
     /// not running, so that the rejection happens on the caller's thread: Ratis reports a
     /// heartbeat's failure to the leader only if it is thrown.
     private boolean changesRole(RaftGroupId group, AppendEntriesRequestProto request)
             throws IOException {
         DivisionInfo info = server.getDivision(group).getInfo();
         return info.getLifeCycleState().isRunning()
-                && (info.getCurrentTerm() < request.getLeaderTerm() || !info.isFollower());
+                && (info.getCurrentTerm() < request.getLeaderTerm()
+                        || info.getCurrentTerm() != storedTerms.getOrDefault(group, -1L)
+                        || !info.isFollower());
     }
 
     private boolean isAppending(RaftGroupId group) {
@@ -283,7 +334,7 @@ final class SerializedAppends {
         List<Waiting> failed = List.copyOf(turns.waiting);
         Thread.ofVirtual()
                 .name("append-in-turn")
-                .start(() -> failed.forEach(turn -> turn.reply.completeExceptionally(forgotten)));
+                .start(() -> failed.forEach(turn -> turn.reply().completeExceptionally(forgotten)));
     }
 
     /// Starts a request. The returned future completes after the next request has been admitted.
@@ -305,47 +356,45 @@ final class SerializedAppends {
     }
 
     private void next(RaftGroupId group, Turns turns) {
-        Waiting turn;
+        AppendBatch batch;
         synchronized (busy) {
             if (busy.get(group) != turns) {
                 // The request had timed out, but got its response after all.
                 return;
             }
-            turn = turns.waiting.poll();
-            if (turn == null) {
+            if (turns.waiting.isEmpty()) {
                 busy.remove(group);
                 return;
             }
+            batch = new AppendBatch(turns.waiting);
             turns.sinceNanos = System.nanoTime();
         }
         // Not here: this may be a thread of Ratis' log, and appending may wait for that.
-        Thread.ofVirtual().name("append-in-turn").start(() -> take(group, turns, turn));
+        Thread.ofVirtual().name("append-in-turn").start(() -> take(group, turns, batch));
     }
 
-    private void take(RaftGroupId group, Turns turns, Waiting turn) {
-        answer(turn.reply, () -> start(group, turns, turn.request));
+    private void take(RaftGroupId group, Turns turns, AppendBatch batch) {
+        answer(() -> start(group, turns, batch.request()), batch::respond, batch::fail);
     }
 
     private interface Attempt {
         CompletableFuture<AppendEntriesReplyProto> begin() throws IOException;
     }
 
-    private static void answer(CompletableFuture<AppendEntriesReplyProto> reply, Attempt attempt) {
+    private static void answer(
+            Attempt attempt, Consumer<AppendEntriesReplyProto> respond, Consumer<Throwable> fail) {
         try {
             var _ =
                     attempt.begin()
                             .whenComplete((done, failure) -> {
                                 if (failure == null) {
-                                    reply.complete(done);
+                                    respond.accept(done);
                                 } else {
-                                    reply.completeExceptionally(failure);
+                                    fail.accept(failure);
                                 }
                             });
         } catch (IOException | RuntimeException | Error e) {
-            reply.completeExceptionally(e);
+            fail.accept(e);
         }
     }
-
-    private record Waiting(
-            AppendEntriesRequestProto request, CompletableFuture<AppendEntriesReplyProto> reply) {}
 }

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// Holds callbacks until this node has applied the Raft log up to a given index. At most
 /// [#WAITING_MAX] callbacks can wait, and further ones are refused. Thread-safe.
@@ -61,21 +62,22 @@ public final class ApplyWait {
 
     /// Fails the waiters whose deadline has passed, and returns whether any waiter remains.
     public boolean expire(long nowNanos) {
+        return fail(waiter -> nowNanos - waiter.deadlineNanos() >= 0, ProposalFailure.TIMED_OUT);
+    }
+
+    /// Fails each [RepeatableRead].
+    void giveBack() {
+        var _ = fail(waiter -> waiter.failed() instanceof RepeatableRead, ProposalFailure.FENCED);
+    }
+
+    private boolean fail(Predicate<Waiter> which, ProposalFailure failure) {
         boolean waiting;
-        List<Waiter> late = new ArrayList<>();
+        List<Waiter> failed = new ArrayList<>();
         synchronized (this) {
-            waiters.removeIf(waiter -> {
-                boolean expired = nowNanos - waiter.deadlineNanos() >= 0;
-                if (expired) {
-                    late.add(waiter);
-                }
-                return expired;
-            });
+            waiters.removeIf(waiter -> which.test(waiter) && failed.add(waiter));
             waiting = !waiters.isEmpty();
         }
-        for (Waiter waiter : late) {
-            waiter.failed().accept(ProposalFailure.TIMED_OUT);
-        }
+        failed.forEach(waiter -> waiter.failed().accept(failure));
         return waiting;
     }
 

@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,6 +115,26 @@ public final class ReadIndex {
                         index -> applyWait.await(index, deadlineNanos, ready, failed),
                         failed),
                 false);
+    }
+
+    /// Waits like [#await], for a read that [#giveBack] may end.
+    public void awaitRepeatable(
+            long deadlineNanos, Runnable ready, Consumer<ProposalFailure> failed) {
+        await(deadlineNanos, ready, (RepeatableRead) failed::accept);
+    }
+
+    /// Fails the reads of [#awaitRepeatable] with [ProposalFailure#FENCED], so that another member can
+    /// serve them.
+    public void giveBack() {
+        Predicate<WaitingRead> repeatable = waiter -> waiter.failed() instanceof RepeatableRead;
+        List<WaitingRead> returned = new ArrayList<>();
+        synchronized (this) {
+            underWay.forEach(round -> returned.addAll(round.removeIf(repeatable)));
+            waiting.stream().filter(repeatable).forEach(returned::add);
+            waiting.removeIf(repeatable);
+        }
+        returned.forEach(waiter -> waiter.failed().accept(ProposalFailure.FENCED));
+        applyWait.giveBack();
     }
 
     /// Waits like [#await], for an operation such as a watch that starts with this call and must

@@ -12,7 +12,8 @@ public enum ProposalFailure {
     /// Too many requests are already waiting. The request was definitely not applied.
     TOO_MANY_REQUESTS,
 
-    /// The group has refused a renewal of leases, because their tenant is moving or has left.
+    /// The request has left no trace, and should be routed again. Either its tenant is moving or has
+    /// left, or this member is sick.
     FENCED,
     /// This node is stopping. The request was definitely not applied, unless it had already been
     /// submitted or forwarded.

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -411,6 +412,27 @@ public final class Proposer {
         AllVotersAck held = answers;
         boolean holding = held != null && held.tick(nowNanos);
         return busy || holding;
+    }
+
+    /// Fails some of the commands that are still queued with [ProposalFailure#FENCED], so that another
+    /// member can propose them.
+    public void giveBack(BiPredicate<Command, Completion> which) {
+        List<Pending> returned = new ArrayList<>();
+        lock.lock();
+        try {
+            List<Pending> kept = new ArrayList<>();
+            for (Pending pending : waiting.removeAll()) {
+                (which.test(pending.command(), pending.completion()) ? returned : kept)
+                        .add(pending);
+            }
+            if (!kept.isEmpty()) {
+                kept.sort((a, b) -> Long.signum(a.deadlineNanos() - b.deadlineNanos()));
+                waiting.putBack(kept);
+            }
+        } finally {
+            lock.unlock();
+        }
+        returned.forEach(pending -> pending.completion().failed(ProposalFailure.FENCED));
     }
 
     private void failProposals(Predicate<PendingProposal> which, ProposalFailure failure) {

@@ -40,6 +40,7 @@ class WatchdogTest {
         private long answeredTerm = 5;
         private List<String> voters = List.of(SELF, "n2", "n3");
         private List<String> listeners = List.of();
+        private List<String> stalled = List.of();
         private final Map<String, Follower> followers = new HashMap<>();
 
         FakeNode() {
@@ -63,6 +64,11 @@ class WatchdogTest {
                     new Voters(voters, List.of()),
                     listeners,
                     List.copyOf(followers.values()));
+        }
+
+        @Override
+        public boolean hasStalledDisk(String raftId) {
+            return stalled.contains(raftId);
         }
 
         @Override
@@ -364,6 +370,26 @@ class WatchdogTest {
             node.followers.put("n2", new Follower("n2", match, match + 1, 0, 0, 0));
             pass(Watchdog.STUCK.minusSeconds(1));
         }
+
+        assertThat(node.done).isEmpty();
+    }
+
+    @Test
+    void aLeaderStaysWhileTheOtherDisksStallToo() {
+        node.stalled = List.of("n2", "n3");
+        node.last++;
+
+        pass(Watchdog.DISK_SLOW.multipliedBy(3));
+
+        assertThat(node.done).isEmpty();
+    }
+
+    @Test
+    void aFollowersStalledDiskIsNotBlamedOnTheLeader() {
+        node.stalled = List.of("n2");
+        node.followers.put("n2", new Follower("n2", 7, 11, 0, 0, 0));
+
+        pass(Watchdog.STUCK.multipliedBy(2));
 
         assertThat(node.done).isEmpty();
     }

@@ -31,6 +31,7 @@ import org.apache.ratis.util.LifeCycle;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,7 +60,14 @@ class SerializedAppendsTest {
                     new ElectionGuard((_, _, _) -> true),
                     _ -> installing,
                     Duration.ofMinutes(1),
-                    stored::add);
+                    stored::add,
+                    _ -> {});
+
+    /// The first request of a term is handled on a thread of its own.
+    @BeforeEach
+    void storeTheTerm() throws IOException {
+        var _ = turns.requestVote(ballot(true));
+    }
 
     /// Looks more often than ten times a second.
     private static ConditionFactory promptly() {
@@ -266,7 +274,7 @@ class SerializedAppendsTest {
         turns.appendEntriesAsync(request(1, group, 0));
         turns.appendEntriesAsync(request(2, RaftGroupId.valueOf(new UUID(2, 2)), 1));
 
-        assertThat(begun).containsExactly(0L, 1L, 2L);
+        promptly().untilAsserted(() -> assertThat(begun).containsExactly(0L, 1L, 2L));
     }
 
     @Test

@@ -272,11 +272,12 @@ public final class OwnCatalog implements FollowedCatalog {
         }
     }
 
-    /// A member of a cluster's only group sees every change in its own store.
+    /// A healthy member of a cluster's only group sees every change in its own store.
     private boolean needsPoll() {
         GroupHandle member = firstGroup.get();
         CatalogManifest.Held held = manifest.held();
         return member == null
+                || member.relayTarget() != null
                 || !held.copy().getLife().equals(life.current())
                 || !manifest.rivals().isEmpty()
                 || held.manifest().groups().size() > 1

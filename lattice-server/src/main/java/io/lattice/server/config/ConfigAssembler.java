@@ -273,6 +273,17 @@ final class ConfigAssembler {
         return path;
     }
 
+    private boolean avoidsLeadership() {
+        boolean avoids = settings.getOrDefault(ConfigKeys.RAFT_AVOID_LEADERSHIP);
+        if (avoids && !settings.getOrDefault(ConfigKeys.RAFT_COMPARE_HEALTH)) {
+            settings.report(
+                    ConfigKeys.RAFT_AVOID_LEADERSHIP,
+                    "true",
+                    "false while raft.compare_health is false");
+        }
+        return avoids;
+    }
+
     private Tuning tuning() {
         return new Tuning(
                 new Raft(
@@ -282,7 +293,9 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.RAFT_LOG_RETAINED),
                         settings.getOrDefault(ConfigKeys.RAFT_SEGMENT_SIZE),
                         settings.getOrDefault(ConfigKeys.RAFT_CORRUPTION_CHECK_INTERVAL),
-                        settings.getOrDefault(ConfigKeys.RAFT_CORRUPTION_CHECK_AT_START)),
+                        settings.getOrDefault(ConfigKeys.RAFT_CORRUPTION_CHECK_AT_START),
+                        settings.getOrDefault(ConfigKeys.RAFT_COMPARE_HEALTH),
+                        avoidsLeadership()),
                 new Batching(
                         settings.getOrDefault(ConfigKeys.BATCHING_MAX_BYTES),
                         settings.getOrDefault(ConfigKeys.BATCHING_MAX_COMMANDS),

@@ -371,6 +371,10 @@ final class ConfigKeys {
                     Duration.ofMinutes(1));
     static final ConfigKey<Boolean> RAFT_CORRUPTION_CHECK_AT_START =
             ConfigKey.withDefault("raft.corruption_check_at_start", ValueType.bool(), true);
+    static final ConfigKey<Boolean> RAFT_COMPARE_HEALTH =
+            ConfigKey.withDefault("raft.compare_health", ValueType.bool(), true);
+    static final ConfigKey<Boolean> RAFT_AVOID_LEADERSHIP =
+            ConfigKey.withDefault("raft.avoid_leadership", ValueType.bool(), false);
 
     static final ConfigKey<Integer> BATCHING_MAX_BYTES =
             ConfigKey.withDefault(
@@ -529,6 +533,8 @@ final class ConfigKeys {
                     RAFT_SEGMENT_SIZE,
                     RAFT_CORRUPTION_CHECK_INTERVAL,
                     RAFT_CORRUPTION_CHECK_AT_START,
+                    RAFT_COMPARE_HEALTH,
+                    RAFT_AVOID_LEADERSHIP,
                     BATCHING_MAX_BYTES,
                     BATCHING_MAX_COMMANDS,
                     BATCHING_MAX_WAIT,

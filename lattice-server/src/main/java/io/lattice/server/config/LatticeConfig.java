@@ -429,6 +429,8 @@ public record LatticeConfig(
     ///     disables them
     /// @param corruptionCheckAtStart whether a node compares its data with its peers before it
     ///     serves
+    /// @param compareHealth whether a node that is much worse than its peers stops leading and serving
+    /// @param avoidLeadership whether this node leads only while no other healthy voter can
     public record Raft(
             Duration electionTimeoutMin,
             Duration electionTimeoutMax,
@@ -436,7 +438,9 @@ public record LatticeConfig(
             long logRetainedEntries,
             long segmentSizeBytes,
             Duration corruptionCheckInterval,
-            boolean corruptionCheckAtStart) {
+            boolean corruptionCheckAtStart,
+            boolean compareHealth,
+            boolean avoidLeadership) {
         public Raft {
             ConfigKeys.RAFT_ELECTION_TIMEOUT_MIN.require(electionTimeoutMin);
             ConfigKeys.RAFT_ELECTION_TIMEOUT_MAX.require(electionTimeoutMax);

@@ -97,6 +97,8 @@ final class OptionSettings {
                                 && !name.startsWith("LATTICE_ENCRYPTION_")
                                 && !name.startsWith("LATTICE_UPGRADE_")
                                 && !name.equals("LATTICE_ADMIN_IDENTITIES")
+                                && !name.equals("LATTICE_RAFT_AVOID_LEADERSHIP")
+                                && !name.equals("LATTICE_RAFT_COMPARE_HEALTH")
                                 && !name.equals(CLIENT_CERTIFICATES)
                                 && !name.equals("LATTICE_TENANTS_DEFAULT_TENANT_OPEN"));
         if (settings.containsKey("listeners.grpc.client_ca_path")) {

@@ -20,6 +20,7 @@ import io.lattice.gateway.maintenance.ClusterService;
 import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.gateway.maintenance.SpaceGate;
 import io.lattice.gateway.maintenance.SpaceKeeper;
+import io.lattice.gateway.routing.Diversion;
 import io.lattice.gateway.routing.GroupServices;
 import io.lattice.gateway.routing.TenantFence;
 import io.lattice.gateway.rpc.ArrivingTenants;
@@ -106,7 +107,14 @@ final class GroupApi {
                         node.passwords(),
                         pools);
         this.polls = polls();
-        this.methods = GroupServices.of(interceptedServices(fence, space), this::leader);
+        Diversion diversion =
+                new Diversion(
+                        raft,
+                        gate.order(),
+                        authentication::holder,
+                        this::learns,
+                        List.of(watches::handOver, leases::handOver, waiting::handOver));
+        this.methods = GroupServices.of(interceptedServices(fence, space), this::leader, diversion);
     }
 
     /// Returns all services behind their interceptors, which are listed in calling order.
@@ -134,7 +142,7 @@ final class GroupApi {
     /// Returns the services that read or write a tenant's keys and leases.
     private Stream<ServerServiceDefinition> dataServices() {
         return Stream.of(
-                keys.bindService(),
+                ServerInterceptors.intercept(keys, gate.order()),
                 leases.bindService(),
                 watches.bindService(),
                 new InspectService(raft, gate, node.threads().fairScans()).bindService(),
@@ -247,6 +255,7 @@ final class GroupApi {
 
     void start() {
         polls.forEach(PeriodicTask::start);
+        raft.health().onAssessed(methods.diversion()::poll);
     }
 
     /// Ends the watch streams.

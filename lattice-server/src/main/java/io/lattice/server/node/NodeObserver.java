@@ -337,7 +337,11 @@ final class NodeObserver implements AutoCloseable {
                     new NodeSnapshot.Group(
                             group.name(),
                             consensus(group, stored.published()),
-                            group.member().durability().name().toLowerCase(Locale.ROOT)));
+                            group.member().durability().name().toLowerCase(Locale.ROOT),
+                            group.raft()
+                                    .health()
+                                    .sickness(group.raft().view().raftId())
+                                    .orElse(null)));
             held.addAll(stored.tenants());
             bytes += stored.bytes();
             liveBytes += stored.liveBytes();

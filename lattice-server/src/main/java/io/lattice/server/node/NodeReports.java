@@ -20,6 +20,7 @@ import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.proto.peer.NameRecord;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.health.GroupHealth;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.catalog.Manifests;
@@ -276,6 +277,12 @@ final class NodeReports implements NodeViews.Source {
                             .setResponds(responds)
                             .setSilentSeconds(
                                     responds ? 0 : observer.silence(member.raftId()).toSeconds());
+            raft.health()
+                    .sickness(member.raftId())
+                    .ifPresent(sickness ->
+                            listed.setSicknessCause(
+                                            sickness.getCause().name().toLowerCase(Locale.ROOT))
+                                    .setSickness(GroupHealth.describe(sickness)));
             Long lag = raft.metrics().lagEntries(member.raftId());
             if (lag != null) {
                 listed.setLagEntries(lag);

@@ -132,16 +132,21 @@ final class StartSteps {
     /// Locks the node's directories and opens the Raft port.
     private RaftHost startRaft(NodeContext node) throws IOException {
         List<Placement> placements = Placement.toOpen(config, node.manifests().current());
-        return rollback.add(
-                RaftHost.start(
-                        RaftMapping.settings(config, placements, node.access().tls()),
-                        open ->
-                                StoreOptions.shared(
-                                        StoreOptions.shares(placements.size(), open),
-                                        files.tables(),
-                                        config.limits().storeThreads()),
-                        config.raft().snapshotThresholdEntries(),
-                        ProcessHalt::halt));
+        RaftHost raft =
+                rollback.add(
+                        RaftHost.start(
+                                RaftMapping.settings(config, placements, node.access().tls()),
+                                open ->
+                                        StoreOptions.shared(
+                                                StoreOptions.shares(placements.size(), open),
+                                                files.tables(),
+                                                config.limits().storeThreads()),
+                                config.raft().snapshotThresholdEntries(),
+                                ProcessHalt::halt));
+        if (config.raft().compareHealth()) {
+            raft.monitorHealth(config.raft().avoidLeadership());
+        }
+        return raft;
     }
 
     private void servePeers(ClusterAccess access, RaftHost raft, HostedGroups groups) {

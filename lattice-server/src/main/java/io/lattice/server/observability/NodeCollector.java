@@ -1,12 +1,16 @@
 package io.lattice.server.observability;
 
+import io.lattice.proto.peer.Sickness;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.observability.NodeSnapshot.Consensus;
 import io.lattice.server.observability.NodeSnapshot.Tenant;
 import io.prometheus.client.Collector;
 import io.prometheus.client.Collector.MetricFamilySamples;
 import java.lang.reflect.Type;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /// The Prometheus collector of a node's own metrics. It builds them on each scrape from one
@@ -29,6 +33,7 @@ final class NodeCollector extends Collector {
         gate(families, snapshot);
         consensus(families, snapshot);
         groups(families, snapshot);
+        sickness(families, snapshot);
         tenants(families, snapshot);
         new BackupMetrics(families).add(snapshot.tenants());
         etcd.add(families, snapshot);
@@ -148,6 +153,36 @@ final class NodeCollector extends Collector {
             listening.add(raft.listening() ? 1 : 0, group.name());
             applied.add(raft.log().applied(), group.name());
         }
+    }
+
+    private static void sickness(MetricFamilies families, NodeSnapshot snapshot) {
+        MetricFamilies.Family sick =
+                families.labelled(
+                        "lattice_node_sick",
+                        Type.GAUGE,
+                        "1: for this cause, this node is much worse than its peers in some group.",
+                        "cause");
+        List<Sickness> found =
+                snapshot.groups().stream()
+                        .map(NodeSnapshot.Group::sickness)
+                        .filter(Objects::nonNull)
+                        .toList();
+        for (Sickness.Cause cause : EnumSet.complementOf(EnumSet.of(Sickness.Cause.UNRECOGNIZED))) {
+            sick.add(
+                    found.stream().anyMatch(sickness -> sickness.getCause() == cause) ? 1 : 0,
+                    cause.name().toLowerCase(Locale.ROOT));
+        }
+        MetricFamilies.Family remedies =
+                families.labelled(
+                        "lattice_node_sick_groups",
+                        Type.GAUGE,
+                        "The groups in which this node is sick and has taken this action.",
+                        "action");
+        remedies.add(
+                found.stream().filter(Sickness::getGaveUpLeadership).count(), "gave_up_leadership");
+        remedies.add(
+                found.stream().filter(sickness -> !sickness.getRelaysTo().isEmpty()).count(),
+                "relays_clients");
     }
 
     private static void tenants(MetricFamilies families, NodeSnapshot snapshot) {

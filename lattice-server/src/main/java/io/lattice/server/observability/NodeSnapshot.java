@@ -3,6 +3,7 @@ package io.lattice.server.observability;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.peer.Sickness;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
@@ -42,7 +43,9 @@ public record NodeSnapshot(
     ///
     /// @param durability the mode that determines when writes are acknowledged: "quorum", "sync" or
     ///     "async"
-    public record Group(String name, Consensus consensus, String durability) {}
+    /// @param sickness null if this node's member is healthy
+    public record Group(
+            String name, Consensus consensus, String durability, @Nullable Sickness sickness) {}
 
     /// Returns the Raft state of the only group, or an aggregate of several groups. The aggregate
     /// has a leader only if every group has one, and is a listener (non-voting replica) only if the

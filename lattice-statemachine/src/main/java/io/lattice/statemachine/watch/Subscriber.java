@@ -338,9 +338,19 @@ public final class Subscriber {
         }
         synchronized (hub.lock()) {
             long revision = counters().revision();
-            return lagging || !queue.isEmpty() || watcher.startRevision() > revision
+            return lagging || !queue.isEmpty() || watcher.firstProgress() > revision
                     ? OptionalLong.empty()
                     : OptionalLong.of(revision);
+        }
+    }
+
+    /// Returns the revision from which another member would continue a watcher. Returns empty if this
+    /// member still has events for it.
+    public OptionalLong resumeRevision(Watcher watcher) {
+        synchronized (hub.lock()) {
+            return !watcher.isInStep() || lagging || !queue.isEmpty()
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(Math.max(watcher.next(), counters().revision() + 1));
         }
     }
 
@@ -350,7 +360,7 @@ public final class Subscriber {
         }
         for (Interest interest : interests.values()) {
             for (Watcher watcher : interest.watchers) {
-                if (watcher.startRevision() > revision) {
+                if (watcher.firstProgress() > revision) {
                     return true;
                 }
             }

@@ -12,6 +12,7 @@ public final class Watcher {
     private final long createdAt;
     private long next;
     private boolean inStep;
+    private boolean resumed;
     private boolean open = true;
 
     /// The parameters of a watch, as requested by the client.
@@ -47,6 +48,10 @@ public final class Watcher {
         this.next = spec.startRevision() == 0 ? createdAt + 1 : spec.startRevision();
     }
 
+    public Spec spec() {
+        return spec;
+    }
+
     public long id() {
         return spec.id();
     }
@@ -58,6 +63,16 @@ public final class Watcher {
     /// Returns the requested start revision, or 0 if the watch starts with the next change.
     public long startRevision() {
         return spec.startRevision();
+    }
+
+    /// Notes that this watcher continues one that has had all events before the start revision.
+    public void markResumed() {
+        resumed = true;
+    }
+
+    /// Returns the lowest revision that may be reported as this watcher's progress.
+    long firstProgress() {
+        return spec.startRevision() - (resumed ? 1 : 0);
     }
 
     public boolean wantsPrevious() {

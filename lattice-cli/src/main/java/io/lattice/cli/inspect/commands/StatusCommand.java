@@ -80,7 +80,7 @@ final class StatusCommand extends InspectCommand {
             table.add(
                     node.getName(),
                     switch (node.getState()) {
-                        case UP -> "up";
+                        case UP -> node.getSickness().isEmpty() ? "up" : "SICK";
                         case HEARD -> "no report";
                         case DOWN, UNRECOGNIZED -> "DOWN";
                     },

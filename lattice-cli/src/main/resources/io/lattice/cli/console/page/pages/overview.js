@@ -53,7 +53,8 @@ function Verdict({ view }) {
 
 function NodeState({ node }) {
   const silence = node.silent_seconds ? ` for ${duration(node.silent_seconds)}` : "";
-  const [tone, word] = { UP: ["good", "Up"], HEARD: ["warn", "No report"] }[node.state] ?? ["bad", `Down${silence}`];
+  const up = node.sickness ? ["warn", "Sick"] : ["good", "Up"];
+  const [tone, word] = { UP: up, HEARD: ["warn", "No report"] }[node.state] ?? ["bad", `Down${silence}`];
   return html`<span class="health ${tone}"><span class="dot" />${word}</span>`;
 }
 

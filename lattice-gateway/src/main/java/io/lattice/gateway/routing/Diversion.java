@@ -1,0 +1,131 @@
+package io.lattice.gateway.routing;
+
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.lattice.gateway.rpc.CommandResponder;
+import io.lattice.gateway.rpc.EndableStreams;
+import io.lattice.gateway.rpc.ReadOrder;
+import io.lattice.gateway.rpc.StreamHandover;
+import io.lattice.gateway.rpc.TokenWitness;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.peer.TokenHolder;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.Proposer;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Takes the clients of one Raft group away from this node's member while that is sick. New calls are
+/// relayed to a healthy member. Calls that wait here follow them, unless they may have written
+/// something. Thread-safe.
+public final class Diversion {
+    /// The prefixes of the methods that concern the node which is asked.
+    private static final List<String> LOCAL =
+            List.of(
+                    "etcdserverpb.Maintenance/Status",
+                    "etcdserverpb.Maintenance/Hash",
+                    "etcdserverpb.Maintenance/Defragment",
+                    "etcdserverpb.Maintenance/MoveLeader");
+
+    private final GroupHandle raft;
+    private final ReadOrder order;
+    private final TokenWitness tokens;
+    private final BooleanSupplier learns;
+    private final List<Runnable> handovers;
+    private final EndableStreams relayed = new EndableStreams();
+
+    /// Creates the diversion of one group.
+    ///
+    /// @param learns reports whether this node is a learner, which refuses clients
+    /// @param handovers each gives the lasting calls of a service back to the router
+    public Diversion(
+            GroupHandle raft,
+            ReadOrder order,
+            TokenWitness tokens,
+            BooleanSupplier learns,
+            List<Runnable> handovers) {
+        this.raft = raft;
+        this.order = order;
+        this.tokens = tokens;
+        this.learns = learns;
+        this.handovers = handovers;
+    }
+
+    /// Returns the member that should serve a method, or null if this one should.
+    GroupHandle.@Nullable Member target(String method) {
+        GroupHandle.Member target = target();
+        return target == null || LOCAL.stream().anyMatch(method::startsWith) ? null : target;
+    }
+
+    /// Returns the member that serves this one's clients, or null if there is none.
+    GroupHandle.@Nullable Member target() {
+        GroupHandle.Member target = raft.relayTarget();
+        return target == null || learns.getAsBoolean() ? null : target;
+    }
+
+    /// Prepares a relay for the calls of this member's clients.
+    <Q, A> ServerCallHandler<Q, A> through(
+            GroupHandle.Member target, ServerCallHandler<Q, A> relay) {
+        Supplier<@Nullable Status> lost =
+                () -> raft.health().reaches(target.raftId()) ? null : StreamHandover.INTERRUPTED;
+        return (call, headers) -> {
+            headers.discardAll(ReadOrder.DIVERTED);
+            headers.put(ReadOrder.DIVERTED, "true");
+            MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+            boolean unary = method.getType() == MethodDescriptor.MethodType.UNARY;
+            ServerCall<Q, A> noting =
+                    new SimpleForwardingServerCall<>(call) {
+                        @Override
+                        public void sendMessage(A response) {
+                            // A stream outlasts the sickness, and must not slow the reads down
+                            // forever.
+                            if (unary || target() != null) {
+                                order.noteRelayed();
+                            }
+                            super.sendMessage(response);
+                        }
+                    };
+            // A lock call is never ended early. Its cleanup could delete the key of its repetition.
+            if (!unary && TenantFence.isLasting(method)) {
+                return relayed.guard(noting, headers, relay, lost);
+            }
+            TokenHolder holder = tokens.holder(headers);
+            return holder == null
+                    ? relay.startCall(noting, headers)
+                    : Contexts.interceptCall(
+                            Context.current().withValue(TokenWitness.VOUCHED, holder),
+                            noting,
+                            headers,
+                            relay);
+        };
+    }
+
+    /// Acts on the member's latest health. Never blocks.
+    public void poll() {
+        relayed.endDenied();
+        if (target() == null) {
+            order.catchUp();
+            return;
+        }
+        raft.readIndex().giveBack();
+        raft.proposer().giveBack(Diversion::isWholeCall);
+        handovers.forEach(Runnable::run);
+    }
+
+    /// Returns whether a command is all that a client's call does.
+    private static boolean isWholeCall(Command command, Proposer.Completion completion) {
+        return completion instanceof CommandResponder<?> responder
+                && responder.reply().isForClient()
+                && (command.hasPut()
+                        || command.hasDeleteRange()
+                        || command.hasTxn()
+                        || command.hasLeaseGrant()
+                        || command.hasLeaseRevoke());
+    }
+}

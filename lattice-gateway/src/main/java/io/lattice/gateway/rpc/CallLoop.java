@@ -1,0 +1,31 @@
+package io.lattice.gateway.rpc;
+
+import io.netty.util.internal.ThreadExecutorMap;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Finds the event loop of a call's connection, and runs tasks on it.
+public final class CallLoop {
+    private static final Logger LOG = LoggerFactory.getLogger(CallLoop.class);
+
+    private CallLoop() {}
+
+    /// Returns the loop of the call that is starting on this thread.
+    public static ScheduledExecutorService current() {
+        return Objects.requireNonNull(
+                ThreadExecutorMap.currentExecutor(), "a call came outside of an event loop");
+    }
+
+    /// Queues a task, unless the loop has ended.
+    public static void later(Executor loop, Runnable task) {
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the event loop has ended, and the call with it", e);
+        }
+    }
+}

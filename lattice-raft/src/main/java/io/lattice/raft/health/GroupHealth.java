@@ -1,0 +1,168 @@
+package io.lattice.raft.health;
+
+import io.lattice.proto.peer.HealthReport;
+import io.lattice.proto.peer.Sickness;
+import io.lattice.proto.peer.Standing;
+import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.leader.LedGroup;
+import io.lattice.raft.metrics.FsyncTimer;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.raft.ratis.RaftView;
+import io.lattice.raft.ratis.RatisRegistries;
+import io.lattice.raft.write.Voters;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/// The health of this node's member of one Raft group. The [HealthMonitor] assesses it, and any
+/// thread may read the results. A member that is not monitored counts as healthy.
+public final class GroupHealth {
+    /// The duration of an fsync from which a disk counts as stalled.
+    private static final long STALLED_FSYNC_MS = 2_000;
+
+    private final String groupId;
+    private final RaftView view;
+    private final Diagnosis diagnosis;
+    private final Treatment treatment;
+
+    private volatile @Nullable GroupPicture picture;
+    private volatile Standing standing = Standing.getDefaultInstance();
+    private volatile Runnable listener = () -> {};
+
+    // Used only by the monitor's thread.
+    private @Nullable FsyncTimer flushes;
+    private long earlierLastIndex = -1;
+    private boolean logWaits;
+
+    /// Creates the health of a member that need not be open yet.
+    public GroupHealth(
+            UUID groupId,
+            RaftView view,
+            Leadership leadership,
+            LedGroup led,
+            Duration electionTimeoutMin) {
+        this.groupId = groupId.toString();
+        this.view = view;
+        this.diagnosis = new Diagnosis(HealthMonitor.patienceMs(electionTimeoutMin));
+        this.treatment = new Treatment(diagnosis, new RaftActions(leadership, led));
+    }
+
+    private record RaftActions(Leadership leadership, LedGroup led) implements Treatment.Actions {
+        @Override
+        public boolean handOver(Set<String> successors, String reason) {
+            Collection<String> ready = led.candidates();
+            return leadership.handOverTo(
+                    id -> successors.contains(id) && ready.contains(id), reason);
+        }
+
+        @Override
+        public void succeed(String leader, long term) {
+            leadership.succeed(leader, term);
+        }
+    }
+
+    String groupId() {
+        return groupId;
+    }
+
+    FsyncTimer flushes() {
+        if (flushes == null) {
+            flushes = RatisRegistries.flushes(view.memberId());
+        }
+        return flushes;
+    }
+
+    /// Returns the Raft identities of all members.
+    Set<String> members() {
+        Set<String> members = view.voters().all();
+        members.addAll(view.listeners());
+        return members;
+    }
+
+    /// Compares this member with its peers, acts on the result, and returns it.
+    Standing assess(HealthReport own, long fsyncMs, PeerReports peers, long elapsedMs) {
+        Standing measured =
+                Standing.newBuilder()
+                        .setTerm(view.term())
+                        .setLeader(Objects.requireNonNullElse(view.leader(), ""))
+                        .setLastIndex(view.lastIndex())
+                        .setAppliedIndex(view.appliedIndex())
+                        .build();
+        // The fsyncs with which a log starts a segment are not timed.
+        logWaits = view.flushedIndex() < earlierLastIndex;
+        earlierLastIndex = measured.getLastIndex();
+        Voters voters = view.voters();
+        GroupPicture now =
+                new GroupPicture(
+                        voters,
+                        new GroupPicture.Member(own, measured, 0),
+                        fsyncMs,
+                        peers.members(groupId, voters.all()));
+        picture = now;
+        standing = treatment.observe(now, elapsedMs);
+        listener.run();
+        return standing;
+    }
+
+    /// Returns whether this member needs current measurements from its peers.
+    boolean isInDoubt() {
+        return logWaits || standing.hasSickness() || diagnosis.hasSymptom();
+    }
+
+    /// Sets the callback that runs after each assessment, several times a second. It must not block.
+    public void onAssessed(Runnable callback) {
+        listener = callback;
+    }
+
+    /// Returns the Raft identity of the member that should serve this one's clients, or null if this
+    /// member should serve them itself.
+    public @Nullable String relayTarget() {
+        String target = standing.getSickness().getRelaysTo();
+        return target.isEmpty() ? null : target;
+    }
+
+    /// Returns whether another member responds to this one.
+    public boolean reaches(String raftId) {
+        GroupPicture group = picture;
+        return group == null || group.self().reaches(raftId);
+    }
+
+    /// Returns the sickness of this member or of another voter, as far as it is known.
+    public Optional<Sickness> sickness(String raftId) {
+        Optional<Standing> known =
+                raftId.equals(view.raftId())
+                        ? Optional.of(standing)
+                        : other(raftId).map(GroupPicture.Member::standing);
+        return known.filter(Standing::hasSickness).map(Standing::getSickness);
+    }
+
+    /// Returns the evidence for a sickness and what was done about it, as text that continues "is sick: ".
+    public static String describe(Sickness sickness) {
+        return sickness.getEvidence()
+                + (sickness.getGaveUpLeadership() ? ". It has given up leadership" : "")
+                + (sickness.getRelaysTo().isEmpty()
+                        ? ". It serves its clients itself."
+                        : ". It relays its clients to %s."
+                                .formatted(RaftId.parse(sickness.getRelaysTo()).node()));
+    }
+
+    private Optional<GroupPicture.Member> other(String raftId) {
+        return Optional.ofNullable(picture).flatMap(group -> group.other(raftId));
+    }
+
+    /// Returns how much speaks against another voter as the leader. 0 is nothing.
+    public int handicap(String raftId) {
+        return other(raftId).map(GroupPicture.Member::handicap).orElse(0);
+    }
+
+    /// Returns whether another voter reports that its disk has stalled.
+    public boolean hasStalledDisk(String raftId) {
+        return other(raftId)
+                .filter(member -> member.node().getFsyncPeakMs() >= STALLED_FSYNC_MS)
+                .isPresent();
+    }
+}
