@@ -93,7 +93,8 @@ public final class ClusterSurvey {
         for (MemberReport member : Nodes.membersOf(report)) {
             NodeView.Builder node = node(member.getNode());
             node.setSilentSeconds(Math.max(node.getSilentSeconds(), member.getSilentSeconds()));
-            if (!member.getSickness().isEmpty()) {
+            // The longest description is from the group in which the node has done the most.
+            if (member.getSickness().length() > node.getSickness().length()) {
                 node.setSicknessCause(member.getSicknessCause()).setSickness(member.getSickness());
             }
             if (member.getResponds() && node.getState() == NodeView.State.DOWN) {

@@ -14,6 +14,7 @@ import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +41,7 @@ public final class Credentials implements Caller {
     private final @Nullable String token;
     private final @Nullable String commonName;
     private final AuditLog.UserNote note;
-    private final @Nullable TokenHolder vouched = TokenWitness.VOUCHED.get();
+    private final LongFunction<@Nullable Requester> borrowed;
 
     /// Whether the token stays valid for the whole call once it has been validated.
     private final boolean lasting;
@@ -61,6 +62,11 @@ public final class Credentials implements Caller {
         this.commonName = commonName;
         this.note = note;
         this.lasting = lasting;
+        TokenHolder vouched = TokenWitness.VOUCHED.get();
+        this.borrowed =
+                vouched != null && tokens instanceof SimpleTokens simple
+                        ? simple.borrow(vouched)
+                        : _ -> null;
     }
 
     /// Reads the credentials of a call.
@@ -132,10 +138,10 @@ public final class Credentials implements Caller {
         if (known != null) {
             return new Requester(known, auth.revision());
         } else if (token != null) {
-            requester =
-                    vouched != null && vouched.getAuthRevision() == auth.revision()
-                            ? new Requester(vouched.getUser(), auth.revision())
-                            : tokens.find(tenant, token, auth.revision());
+            requester = tokens.find(tenant, token, auth.revision());
+            if (requester == null) {
+                requester = borrowed.apply(auth.revision());
+            }
             if (requester == null) {
                 throw new RefusalException(Refusal.INVALID_TOKEN);
             }

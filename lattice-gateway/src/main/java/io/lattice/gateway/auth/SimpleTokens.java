@@ -3,6 +3,7 @@ package io.lattice.gateway.auth;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.proto.peer.TokenHolder;
 import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.auth.TokenListener;
 import java.security.SecureRandom;
@@ -12,6 +13,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -79,13 +81,23 @@ final class SimpleTokens implements Tokens, TokenListener {
 
     @Override
     public synchronized @Nullable Requester find(Tenant tenant, String token, long authRevision) {
-        Token known = tokens.getOrDefault(tenant.keyspace(), Map.of()).get(token);
+        return use(tokens.getOrDefault(tenant.keyspace(), Map.of()).get(token), authRevision);
+    }
+
+    private synchronized @Nullable Requester use(@Nullable Token known, long authRevision) {
         long now = nanoClock.getAsLong();
         if (known == null || isOver(known, now)) {
             return null;
         }
         known.usedNanos = now;
         return new Requester(known.user, authRevision);
+    }
+
+    /// Returns a token that only one call knows, because another member has vouched for it. The function
+    /// takes the auth revision. It returns null once the users have changed or the token has expired.
+    LongFunction<@Nullable Requester> borrow(TokenHolder holder) {
+        Token token = new Token(holder.getUser(), nanoClock.getAsLong());
+        return revision -> revision == holder.getAuthRevision() ? use(token, revision) : null;
     }
 
     private Map<String, Token> of(int keyspace) {

@@ -92,17 +92,18 @@ public final class Diversion {
                         }
                     };
             // A lock call is never ended early. Its cleanup could delete the key of its repetition.
-            if (!unary && TenantFence.isLasting(method)) {
-                return relayed.guard(noting, headers, relay, lost);
-            }
+            ServerCallHandler<Q, A> next =
+                    !unary && TenantFence.isLasting(method)
+                            ? (stream, metadata) -> relayed.guard(stream, metadata, relay, lost)
+                            : relay;
             TokenHolder holder = tokens.holder(headers);
             return holder == null
-                    ? relay.startCall(noting, headers)
+                    ? next.startCall(noting, headers)
                     : Contexts.interceptCall(
                             Context.current().withValue(TokenWitness.VOUCHED, holder),
                             noting,
                             headers,
-                            relay);
+                            next);
         };
     }
 

@@ -82,9 +82,11 @@ class CredentialsTest {
     }
 
     @Test
-    void anotherMemberVouchesForATokenOnlyUntilTheUsersChange() throws Exception {
+    void anotherMemberVouchesForATokenUntilItExpiresOrTheUsersChange() throws Exception {
+        long[] now = {0};
         SimpleTokens tokens =
-                new SimpleTokens(Duration.ofSeconds(300), () -> 0, TestPools.of(Limit.TOKENS, 1));
+                new SimpleTokens(
+                        Duration.ofSeconds(300), () -> now[0], TestPools.of(Limit.TOKENS, 1));
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "forgotten.1");
         TokenHolder holder = TokenHolder.newBuilder().setUser("ann").setAuthRevision(7).build();
@@ -97,6 +99,8 @@ class CredentialsTest {
         assertThat(caller.in(USERS).name()).isEqualTo("ann");
         assertThatThrownBy(() -> caller.in(AuthState.of(true, 8, List.of(), List.of())))
                 .hasMessage("etcdserver: invalid auth token");
+        now[0] = Duration.ofSeconds(301).toNanos();
+        assertThatThrownBy(() -> caller.in(USERS)).hasMessage("etcdserver: invalid auth token");
     }
 
     /// A grant of a lease takes it, a put doesn't.

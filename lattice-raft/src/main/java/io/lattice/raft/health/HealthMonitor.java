@@ -169,7 +169,12 @@ public final class HealthMonitor implements AutoCloseable {
         Standing worst =
                 report.getGroupsMap().values().stream()
                         .filter(Standing::hasSickness)
-                        .min(Comparator.comparing(standing -> standing.getSickness().getCause()))
+                        .min(
+                                Comparator.comparing((Standing standing) ->
+                                                standing.getSickness().getCause())
+                                        .thenComparing(standing -> !leads(standing))
+                                        .thenComparing(standing ->
+                                                !standing.getSickness().getGaveUpLeadership()))
                         .orElse(null);
         String node = RaftId.parse(report.getRaftId()).node();
         if (worst == null) {
@@ -180,14 +185,17 @@ public final class HealthMonitor implements AutoCloseable {
             sickMs = 0;
         } else {
             sickMs += unassessedMs;
-            boolean handingOver =
-                    worst.getLeader().equals(report.getRaftId()) && sickMs < HANDOVER_MS;
+            boolean handingOver = leads(worst) && sickMs < HANDOVER_MS;
             if (worst.getSickness().getCause() != loggedCause && !handingOver) {
                 loggedCause = worst.getSickness().getCause();
                 LOG.warn("node {} is sick: {}", node, GroupHealth.describe(worst.getSickness()));
             }
         }
         sick = worst != null;
+    }
+
+    private boolean leads(Standing standing) {
+        return standing.getLeader().equals(report.getRaftId());
     }
 
     @Override

@@ -130,6 +130,7 @@ public final class Leadership implements AutoCloseable {
                 || !view.isInForce(view.configuration())) {
             return false;
         }
+        relievedNanos = System.nanoTime();
         LOG.info("giving up leadership: {}", reason);
         var _ = moveTo(successor);
         return true;
@@ -236,7 +237,8 @@ public final class Leadership implements AutoCloseable {
             return calls.transferLeadership(newLeader)
                     .whenComplete((reply, e) -> {
                         if (e != null || !reply.isSuccess()) {
-                            LOG.warn("leadership was not transferred: {}", reply, e);
+                            // A leader whose disk hangs does not learn of its success.
+                            LOG.warn("the transfer of leadership was not confirmed: {}", reply, e);
                         }
                     })
                     .thenApply(RaftClientReply::isSuccess);
