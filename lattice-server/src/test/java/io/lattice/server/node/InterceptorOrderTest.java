@@ -55,7 +55,7 @@ final class InterceptorOrderTest {
 
     static Stream<Arguments> methods() {
         return Stream.of(
-                Arguments.of("etcdserverpb.KV/Put", OF_DATA),
+                Arguments.of("etcdserverpb.KV/Put", OF_DATA + " ReadOrder"),
                 Arguments.of("etcdserverpb.Lease/LeaseGrant", OF_DATA),
                 Arguments.of("v3lockpb.Lock/Unlock", OF_DATA + " SessionLease"),
                 Arguments.of("v3electionpb.Election/Resign", OF_DATA + " SessionLease"),
