@@ -43,12 +43,16 @@ class RotationTest {
 
     private static final Duration COMMAND_LIMIT = Duration.ofSeconds(20);
 
+    /// A garbage collection on a busy machine must not cause an election.
+    private static final String PATIENT =
+            "[raft]\nelection_timeout_min_ms = 3000\nelection_timeout_max_ms = 4000\n";
+
     private final AtomicBoolean done = new AtomicBoolean();
     private final AtomicInteger answered = new AtomicInteger();
 
     @Test
     void nodesMoveToAnotherAuthorityUnderLoad() throws IOException {
-        TestCluster cluster = CLUSTERS.secure("rotating", new LatticeKind(), 3);
+        TestCluster cluster = CLUSTERS.secure("rotating", new LatticeKind(PATIENT), 3);
         TestCertificates used = Objects.requireNonNull(cluster.tls());
         TestCertificates old = copy(used, CLUSTERS.directory("old"));
         TestCertificates next =
