@@ -45,7 +45,7 @@ class RotationTest {
 
     /// A garbage collection on a busy machine must not cause an election.
     private static final String PATIENT =
-            "[raft]\nelection_timeout_min_ms = 3000\nelection_timeout_max_ms = 4000\n";
+            "[raft]\nelection_timeout_min_ms = 2500\nelection_timeout_max_ms = 3500\n";
 
     private final AtomicBoolean done = new AtomicBoolean();
     private final AtomicInteger answered = new AtomicInteger();
