@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -34,14 +35,23 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class RaftGroupTest {
     private static final int TRIES_MAX = 5;
 
+    /// Marks a test that an election would spoil.
+    private static final String KEEPS_LEADER = "keeps-leader";
+
     @TempDir Path root;
 
     private final List<PeerAddress> addresses = TestNode.addresses(3);
-    private final TestNodes nodes =
-            new TestNodes(nodeId -> TestNode.settings(root.resolve(nodeId), nodeId, addresses));
+    private final TestNodes nodes = new TestNodes(this::plan);
+    private boolean keepsLeader;
+
+    private TestNode.Plan plan(String nodeId) {
+        TestNode.Plan plan = TestNode.settings(root.resolve(nodeId), nodeId, addresses);
+        return keepsLeader ? plan.withLongElectionTimeouts() : plan;
+    }
 
     @BeforeEach
-    void startAll() throws Exception {
+    void startAll(TestInfo test) throws Exception {
+        keepsLeader = test.getTags().contains(KEEPS_LEADER);
         nodes.start(addresses);
         nodes.awaitLeader();
     }
@@ -106,6 +116,19 @@ class RaftGroupTest {
         old.put("b", "2");
         assertThat(next.get("b")).isEqualTo("2");
         awaitSameContent();
+        nodes.assertNothingFatal();
+    }
+
+    @Test
+    @Tag(KEEPS_LEADER)
+    void balancingAvoidsANodeWhoseHealthMonitorHasHandedOver() {
+        TestNode old = nodes.awaitLeader();
+        assertThat(old.member().wasRelieved()).isFalse();
+
+        nodes.all().forEach(node -> node.monitorHealth(node == old));
+
+        await().atMost(LIMIT).until(() -> nodes.awaitLeader() != old);
+        assertThat(old.member().wasRelieved()).isTrue();
         nodes.assertNothingFatal();
     }
 
@@ -232,6 +255,7 @@ class RaftGroupTest {
     }
 
     @Test
+    @Tag(KEEPS_LEADER)
     void aFollowerThatWasAwayTooLongIsCaughtUpByASnapshot() throws Exception {
         TestNode away = follower();
         String name = away.settings().nodeId();

@@ -377,6 +377,10 @@ public final class TestNode implements AutoCloseable {
         }
     }
 
+    void monitorHealth(boolean avoidsLeadership) {
+        host.monitorHealth(avoidsLeadership);
+    }
+
     /// Whether a put failed so that it may still be applied.
     static boolean isFateUnknown(ExecutionException failure) {
         return failure.getCause() instanceof IllegalStateException cause
