@@ -10,6 +10,7 @@ import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.RefusableListener;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.json.CallHeaders;
+import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -20,8 +21,7 @@ import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
-import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -92,10 +92,7 @@ public final class AuthGate implements ServerInterceptor {
         if (!caller.areAhead(enabled, group.view()::appliedIndex)) {
             return begin(call, headers, next, context, caller);
         }
-        EventExecutor loop = ThreadExecutorMap.currentExecutor();
-        if (loop == null) {
-            throw new IllegalStateException("a call came outside of an event loop");
-        }
+        Executor loop = CallLoop.current();
         LateListener<Q> late = new LateListener<>(loop);
         LateCall<Q, A> waiting = new LateCall<>(call);
         gate.awaitApplied(

@@ -4,7 +4,6 @@ import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ServerCall;
 import io.lattice.gateway.wire.StreamControl;
-import java.util.function.Supplier;
 
 /// Wraps a gRPC call whose start is deferred until this node has applied the log entry that issued
 /// the call's auth token (see [AuthGate]). The call's [StreamControl] can only be obtained while
@@ -14,14 +13,7 @@ final class LateCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     LateCall(ServerCall<Q, A> call) {
         super(call);
-        Attributes given = call.getAttributes();
-        Supplier<StreamControl> control = given.get(StreamControl.OF_CALL);
-        if (control == null) {
-            attributes = given;
-        } else {
-            StreamControl taken = control.get();
-            attributes = given.toBuilder().set(StreamControl.OF_CALL, () -> taken).build();
-        }
+        attributes = StreamControl.captured(call);
     }
 
     @Override

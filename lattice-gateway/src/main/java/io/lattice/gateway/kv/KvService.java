@@ -45,7 +45,6 @@ import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -133,9 +132,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         return ServerMethodDefinition.create(
                 onTheWire(method),
                 (call, metadata) -> {
-                    Supplier<StreamControl> control =
-                            call.getAttributes().get(StreamControl.OF_CALL);
-                    StreamControl stream = control == null ? null : control.get();
+                    StreamControl stream = StreamControl.of(call).orElse(null);
                     ServerCallHandler<Q, A> handler =
                             unary
                                     ? ServerCalls.asyncUnaryCall((request, observer) ->

@@ -15,7 +15,6 @@ import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.raft.NodeChannels;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the responses that a relayed call has got to its client. What the client has not read
@@ -48,8 +47,7 @@ final class RelayedResponses<A> {
     RelayedResponses(ServerCall<?, A> call, ResponseMemory.Account memory) {
         this.call = call;
         this.memory = memory;
-        Supplier<StreamControl> offered = call.getAttributes().get(StreamControl.OF_CALL);
-        this.control = offered == null ? StreamControl.NONE : offered.get();
+        this.control = StreamControl.of(call).orElse(StreamControl.NONE);
     }
 
     /// Sends a whole response. Returns the status that ends the call instead, or null.

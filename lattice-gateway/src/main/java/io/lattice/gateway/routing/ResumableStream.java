@@ -12,7 +12,6 @@ import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.gateway.wire.StreamControl;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 
 /// A client's watch or keepalive stream, which continues on another member after a [StreamHandover].
 /// The client notices nothing. Each part of the stream is a [RoutedCall].
@@ -40,11 +39,7 @@ final class ResumableStream<Q, A> extends ServerCall.Listener<Q> {
         this.router = router;
         this.call = call;
         this.headers = headers;
-        // The transport offers the control only while the call starts.
-        Supplier<StreamControl> offered = call.getAttributes().get(StreamControl.OF_CALL);
-        StreamControl control = offered == null ? StreamControl.NONE : offered.get();
-        this.attributes =
-                call.getAttributes().toBuilder().set(StreamControl.OF_CALL, () -> control).build();
+        this.attributes = StreamControl.captured(call);
         this.part = new Part(false);
     }
 

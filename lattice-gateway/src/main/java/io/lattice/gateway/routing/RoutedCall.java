@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// One client's call, which is served by one attempt after another until the fence lets one through.
@@ -65,8 +64,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         this.headers = headers;
         this.singleRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
         this.loop = CallLoop.current();
-        Supplier<StreamControl> offered = call.getAttributes().get(StreamControl.OF_CALL);
-        this.control = offered == null ? null : offered.get();
+        this.control = StreamControl.of(call).orElse(null);
     }
 
     static <Q, A> RoutedCall<Q, A> start(

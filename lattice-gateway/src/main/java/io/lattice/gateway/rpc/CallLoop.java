@@ -1,10 +1,10 @@
 package io.lattice.gateway.rpc;
 
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,8 +14,9 @@ public final class CallLoop {
 
     private CallLoop() {}
 
-    /// Returns the loop of the call that is starting on this thread.
-    public static ScheduledExecutorService current() {
+    /// Returns the loop of the call that is starting on this thread. gRPC's callbacks run on an event loop
+    /// when the server has a direct executor. gRPC does not expose that loop, but Netty tracks it.
+    public static EventExecutor current() {
         return Objects.requireNonNull(
                 ThreadExecutorMap.currentExecutor(), "a call came outside of an event loop");
     }

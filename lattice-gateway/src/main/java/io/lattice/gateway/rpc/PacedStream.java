@@ -10,8 +10,6 @@ import io.lattice.gateway.admission.RefusedMessage;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.TenantMeter;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
-import io.netty.util.internal.ThreadExecutorMap;
-import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -45,10 +43,7 @@ final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
         this.leases = leases;
         this.keepAlives =
                 LeaseGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
-        this.loop =
-                Objects.requireNonNull(
-                        ThreadExecutorMap.currentExecutor(),
-                        "a stream was opened outside of an event loop");
+        this.loop = CallLoop.current();
     }
 
     Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {

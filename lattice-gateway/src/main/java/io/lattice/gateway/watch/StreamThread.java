@@ -1,7 +1,7 @@
 package io.lattice.gateway.watch;
 
+import io.lattice.gateway.rpc.CallLoop;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -28,14 +28,9 @@ final class StreamThread {
         this.inside = inside;
     }
 
-    /// Returns the event loop on which the caller runs. gRPC's callbacks run on an event loop when
-    /// the server has a direct executor. gRPC does not expose that loop, but Netty tracks it for
-    /// each of its threads.
+    /// Returns the event loop on which the caller runs.
     static StreamThread current() {
-        EventExecutor loop = ThreadExecutorMap.currentExecutor();
-        if (loop == null) {
-            throw new IllegalStateException("a stream was opened outside of an event loop");
-        }
+        EventExecutor loop = CallLoop.current();
         return new StreamThread(loop, loop::inEventLoop);
     }
 

@@ -32,7 +32,6 @@ import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.RefusalException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 
 /// Implements etcd's Watch gRPC service (`etcdserverpb.Watch`). Responses are assembled from
 /// encoded events that all streams share. This needs a custom marshaller, so the service is bound
@@ -91,9 +90,7 @@ public final class WatchService implements BindableService {
                 (call, metadata) -> {
                     boolean packs =
                             Boolean.TRUE.equals(call.getAttributes().get(PackedMessages.POSSIBLE));
-                    Supplier<StreamControl> control =
-                            call.getAttributes().get(StreamControl.OF_CALL);
-                    StreamControl stream = control == null ? StreamControl.NONE : control.get();
+                    StreamControl stream = StreamControl.of(call).orElse(StreamControl.NONE);
                     return ServerCalls.<WatchRequest, WatchFrame>asyncBidiStreamingCall(responses ->
                                     open(
                                             responses,

@@ -1,7 +1,9 @@
 package io.lattice.gateway.wire;
 
 import io.grpc.Attributes;
+import io.grpc.ServerCall;
 import io.netty.handler.codec.http2.Http2Error;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Lets a call with a long-running response flush its connection and reset its stream, which gRPC's
@@ -24,6 +26,18 @@ public interface StreamControl {
                     // There is no unsent data.
                 }
             };
+
+    /// Returns the control of a call that is starting, if its transport offers one.
+    static Optional<StreamControl> of(ServerCall<?, ?> call) {
+        return Optional.ofNullable(call.getAttributes().get(OF_CALL)).map(Supplier::get);
+    }
+
+    /// Returns the attributes of a call that is starting, with a control that can also be obtained later.
+    static Attributes captured(ServerCall<?, ?> call) {
+        Attributes given = call.getAttributes();
+        return of(call).map(control -> given.toBuilder().set(OF_CALL, () -> control).build())
+                .orElse(given);
+    }
 
     /// Flushes the data that has been written to the connection.
     void flush();
