@@ -52,7 +52,6 @@ public final class HealthMonitor implements AutoCloseable {
             Thread.ofPlatform().name("lattice-health").daemon().unstarted(this::run);
 
     private volatile HealthReport report;
-    private volatile boolean sick;
 
     // Used only by the monitor's thread.
     private long doubtMs;
@@ -103,7 +102,8 @@ public final class HealthMonitor implements AutoCloseable {
 
     /// Returns whether this node may be given more groups to lead.
     public boolean isWillingToLead() {
-        return !sick && !constants.getAvoidsLeadership();
+        return report.getGroupsMap().values().stream().noneMatch(Standing::hasSickness)
+                && !constants.getAvoidsLeadership();
     }
 
     private void run() {
@@ -191,7 +191,6 @@ public final class HealthMonitor implements AutoCloseable {
                 LOG.warn("node {} is sick: {}", node, GroupHealth.describe(worst.getSickness()));
             }
         }
-        sick = worst != null;
     }
 
     private boolean leads(Standing standing) {

@@ -316,7 +316,8 @@ final class PeerClient implements AutoCloseable {
 
         private static boolean isRefusal(Throwable failure) {
             Throwable cause = Throwables.getRootCause(failure);
-            // A timeout is a ConnectException too.
+            // A timeout is a ConnectException too. The launcher sets a locale with English
+            // messages.
             return cause instanceof ConnectException
                     && String.valueOf(cause.getMessage()).contains("Connection refused");
         }

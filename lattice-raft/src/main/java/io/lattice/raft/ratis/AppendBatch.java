@@ -42,6 +42,9 @@ final class AppendBatch {
 
     /// Returns the single request that has all entries.
     AppendEntriesRequestProto request() {
+        if (parts.size() == 1) {
+            return parts.getFirst().request();
+        }
         AppendEntriesRequestProto.Builder merged = parts.getFirst().request().toBuilder();
         for (Waiting part : parts.subList(1, parts.size())) {
             merged.addAllEntries(part.request().getEntriesList())
@@ -53,10 +56,14 @@ final class AppendBatch {
     /// Responds to each request, given the response to [#request]. A success acknowledges only the
     /// entries of its own request.
     void respond(AppendEntriesReplyProto merged) {
+        if (parts.size() == 1) {
+            parts.getFirst().reply().complete(merged);
+            return;
+        }
         for (Waiting part : parts) {
             AppendEntriesReplyProto.Builder reply = merged.toBuilder();
             reply.getServerReplyBuilder().setCallId(part.request().getServerRequest().getCallId());
-            if (parts.size() > 1 && merged.getResult() == AppendResult.SUCCESS) {
+            if (merged.getResult() == AppendResult.SUCCESS) {
                 long last = part.request().getEntriesList().getLast().getIndex();
                 reply.setMatchIndex(last).setNextIndex(last + 1);
             }

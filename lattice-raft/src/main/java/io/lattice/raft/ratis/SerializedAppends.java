@@ -86,16 +86,22 @@ final class SerializedAppends {
     private final Consumer<RaftGroupId> syncVote;
     private final Confirmations confirmations;
 
-    /// Requests that may fsync a term under Ratis' lock share a group's read lock. An event loop enters
-    /// Ratis only if it gets the write lock at once, so it keeps relaying clients while the disk hangs.
-    private final Map<RaftGroupId, ReadWriteLock> termChanges = new ConcurrentHashMap<>();
-
-    /// The latest term of each group that is known to be on disk. A leader that steps down shows its new
-    /// term while it still waits for the fsync, under Ratis' lock.
-    private final Map<RaftGroupId, Long> storedTerms = new ConcurrentHashMap<>();
+    /// One entry for each group that this process has opened.
+    private final Map<RaftGroupId, Term> terms = new ConcurrentHashMap<>();
 
     /// The queue of each group that is appending.
     private final Map<RaftGroupId, Turns> busy = new HashMap<>();
+
+    /// Keeps event loops from waiting for the fsync of a group's term.
+    private static final class Term {
+        /// Requests that may fsync a term under Ratis' lock share the read lock. An event loop enters
+        /// Ratis only if it gets the write lock at once, so it keeps relaying clients while the disk hangs.
+        private final ReadWriteLock changes = new ReentrantReadWriteLock();
+
+        /// The latest term that is known to be on disk. A leader that steps down shows its new
+        /// term while it still waits for the fsync, under Ratis' lock.
+        private volatile long stored = -1;
+    }
 
     /// The queue of one group's waiting requests. It exists from the arrival of a request at an
     /// idle group until the group is idle again.
@@ -268,10 +274,11 @@ final class SerializedAppends {
 
     private CompletableFuture<AppendEntriesReplyProto> appendNow(
             RaftGroupId group, AppendEntriesRequestProto request) throws IOException {
-        Lock quick = termChanges(group).writeLock();
+        Term term = term(group);
+        Lock quick = term.changes.writeLock();
         if (quick.tryLock()) {
             try {
-                if (!changesRole(group, request)) {
+                if (!changesRole(group, term.stored, request)) {
                     return confirmations.append(request);
                 }
             } finally {
@@ -286,20 +293,23 @@ final class SerializedAppends {
         return reply;
     }
 
-    private ReadWriteLock termChanges(RaftGroupId group) {
-        return termChanges.computeIfAbsent(group, _ -> new ReentrantReadWriteLock());
+    /// Throws for a group that is not open, so that requests for unknown groups leave no entry.
+    private Term term(RaftGroupId group) throws IOException {
+        var _ = server.getDivision(group);
+        return terms.computeIfAbsent(group, _ -> new Term());
     }
 
     /// Handles a request that may store a term or a vote.
     private <T> T changingTerm(RaftGroupId group, CheckedSupplier<T, IOException> request)
             throws IOException {
-        long term = server.getDivision(group).getInfo().getCurrentTerm();
-        Lock slow = termChanges(group).readLock();
+        Term term = term(group);
+        long current = server.getDivision(group).getInfo().getCurrentTerm();
+        Lock slow = term.changes.readLock();
         slow.lock();
         try {
             T response = request.get();
             syncVote.accept(group);
-            storedTerms.put(group, term);
+            term.stored = current;
             return response;
         } finally {
             slow.unlock();
@@ -309,12 +319,13 @@ final class SerializedAppends {
     /// Returns whether a request meets a change of this node's role or term. Returns false if the group is
     /// not running, so that the rejection happens on the caller's thread: Ratis reports a
     /// heartbeat's failure to the leader only if it is thrown.
-    private boolean changesRole(RaftGroupId group, AppendEntriesRequestProto request)
+    private boolean changesRole(
+            RaftGroupId group, long storedTerm, AppendEntriesRequestProto request)
             throws IOException {
         DivisionInfo info = server.getDivision(group).getInfo();
         return info.getLifeCycleState().isRunning()
                 && (info.getCurrentTerm() < request.getLeaderTerm()
-                        || info.getCurrentTerm() != storedTerms.getOrDefault(group, -1L)
+                        || info.getCurrentTerm() != storedTerm
                         || !info.isFollower());
     }
 
