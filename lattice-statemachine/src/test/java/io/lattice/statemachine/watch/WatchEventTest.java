@@ -1,5 +1,8 @@
 package io.lattice.statemachine.watch;
 
+import org.junit.jupiter.api.io.TempDir;
+import io.lattice.statemachine.apply.StoreDriver;
+import java.nio.file.Path;
 import static io.lattice.statemachine.apply.Requests.command;
 import static io.lattice.statemachine.apply.Requests.compact;
 import static io.lattice.statemachine.apply.Requests.del;
@@ -77,6 +80,21 @@ class WatchEventTest extends WatchHubFixture {
     }
 
     @Test
+void bothDeletionsOfAKeyInOneTransactionHaveTheRecordOfTheRevisionBefore(@TempDir Path other) {
+List<Event> events = new ArrayList<>();
+// The fixture's store would leave the second deletion to a sweep.
+try (StoreDriver driver = StoreDriver.create(other)) {
+driver.apply(command(put("a", "old")));
+driver.apply(command(success(del("a", "\0"), op(put("a", "new")), del("a", "\0"))));
+try (ReadView view = driver.store().view()) {
+view.scanHistory(KEYSPACE, 3, 3, change -> events.add(event(new WatchEvent(change), view)));
+}
+}
+
+assertThat(events).extracting(event -> event.getPrevKv().getValue().toStringUtf8()).containsExactly("old", "", "old");
+}
+
+@Test
     void theRecordBeforeIsThatOfTheRevisionBeforeAndGoneAtTheCompactRevision() {
         apply(command(put("a", "1")));
         apply(command(put("a", "2")));
