@@ -274,11 +274,13 @@ final class SerializedAppends {
 
     private CompletableFuture<AppendEntriesReplyProto> appendNow(
             RaftGroupId group, AppendEntriesRequestProto request) throws IOException {
-        Term term = term(group);
-        Lock quick = term.changes.writeLock();
+        // This throws for an unknown group, which therefore leaves no entry.
+DivisionInfo info = server.getDivision(group).getInfo();
+Term term = term(group);
+Lock quick = term.changes.writeLock();
         if (quick.tryLock()) {
             try {
-                if (!changesRole(group, term.stored, request)) {
+                if (!changesRole(info, term.stored, request)) {
                     return confirmations.append(request);
                 }
             } finally {
@@ -293,17 +295,15 @@ final class SerializedAppends {
         return reply;
     }
 
-    /// Throws for a group that is not open, so that requests for unknown groups leave no entry.
-    private Term term(RaftGroupId group) throws IOException {
-        var _ = server.getDivision(group);
-        return terms.computeIfAbsent(group, _ -> new Term());
+    private Term term(RaftGroupId group) {
+return terms.computeIfAbsent(group, _ -> new Term());
     }
 
     /// Handles a request that may store a term or a vote.
     private <T> T changingTerm(RaftGroupId group, CheckedSupplier<T, IOException> request)
             throws IOException {
-        Term term = term(group);
         long current = server.getDivision(group).getInfo().getCurrentTerm();
+Term term = term(group);
         Lock slow = term.changes.readLock();
         slow.lock();
         try {
@@ -319,11 +319,8 @@ final class SerializedAppends {
     /// Returns whether a request meets a change of this node's role or term. Returns false if the group is
     /// not running, so that the rejection happens on the caller's thread: Ratis reports a
     /// heartbeat's failure to the leader only if it is thrown.
-    private boolean changesRole(
-            RaftGroupId group, long storedTerm, AppendEntriesRequestProto request)
-            throws IOException {
-        DivisionInfo info = server.getDivision(group).getInfo();
-        return info.getLifeCycleState().isRunning()
+    private static boolean changesRole(DivisionInfo info, long storedTerm, AppendEntriesRequestProto request) {
+return info.getLifeCycleState().isRunning()
                 && (info.getCurrentTerm() < request.getLeaderTerm()
                         || info.getCurrentTerm() != storedTerm
                         || !info.isFollower());
