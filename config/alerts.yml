@@ -79,11 +79,11 @@ groups:
           runbook_url: docs/troubleshooting.md#latticenoleader
 
       - alert: LatticeLeaderChangesOften
-        expr: increase(lattice_leader_changes_total[15m]) > 3
+        expr: increase(lattice_group_leader_changes_total[15m]) > 3
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has seen more than three leader changes in 15 minutes"
+          summary: "{{ $labels.instance }} has seen more than three leader changes of {{ $labels.group }} in 15 minutes"
           description: >-
             Check for slow disks (lattice_wal_fsync_duration_seconds), long pauses (jvm_gc_collection_seconds) and
             packet loss.
@@ -265,3 +265,23 @@ groups:
           summary: "{{ $labels.instance }} has nearly used up its file descriptors"
           description: "Raise LimitNOFILE, or lower listeners.grpc.max_connections."
           runbook_url: docs/troubleshooting.md#latticefiledescriptorslow
+
+      # The 21 days are the default of telemetry.certificate_warning_days. Lower both for short-lived certificates.
+      - alert: LatticeCertificateExpires
+        expr: lattice_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "A {{ $labels.kind }} certificate at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "New connections will fail from then on. `lattice status` names the certificate."
+          runbook_url: docs/troubleshooting.md#latticecertificateexpires
+
+      - alert: LatticeDiskSpaceLow
+        expr: lattice_disk_free_bytes < 0.1 * lattice_disk_size_bytes
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of paths.{{ $labels.directory }} on {{ $labels.instance }} is 90% full"
+          description: "A node stops when its disk is full."
+          runbook_url: docs/troubleshooting.md#latticediskspacelow

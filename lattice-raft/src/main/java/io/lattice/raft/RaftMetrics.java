@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import java.util.concurrent.TimeUnit;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.metrics.LibraryMetrics;
 import io.lattice.raft.metrics.PeerLink;
@@ -31,7 +32,12 @@ public final class RaftMetrics {
         return RatisRegistries.syncs(view.memberId());
     }
 
-    /// Returns how often this node has seen one leader replaced by another.
+    /// Returns the age of the log's fsync in flight, or 0 if there is none.
+public long pendingSyncMs() {
+return TimeUnit.NANOSECONDS.toMillis(Math.max(0, RatisRegistries.flushes(view.memberId()).inFlightNanos(System.nanoTime())));
+}
+
+/// Returns how often this node has seen one leader replaced by another.
     public long leaderChanges() {
         return applyEvents.leaderChanges();
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param endpoints `http` or `https` URLs with a port; at least one
 /// @param ca the CA file for verifying https endpoints; null for the system's trust store
 /// @param certificate the client certificate; it and `key` are both null if there is none
-/// @param login the user name and password; null if the client does not authenticate as a user
+/// @param login null if the client does not authenticate as a user
 /// @param tenant the tenant to name in each call; null to let the cluster choose
 public record ClusterAddress(
         String name,
@@ -25,29 +25,41 @@ public record ClusterAddress(
         @Nullable Path certificate,
         @Nullable Path key,
         @Nullable Login login,
-        @Nullable String tenant) {
-    /// The name and password of an etcd user.
-    public record Login(String user, String password) {}
+        @Nullable String tenant, Transport transport, ClusterPin pin) {
+    /// How a client authenticates as an etcd user.
+public sealed interface Login {
+/// A user's name and password.
+record Password(String user, String password) implements Login {}
+
+/// A token that the client has already.
+record Token(String text) implements Login {}
+}
 
     /// Returns the same address with another tenant to name in each call.
     public ClusterAddress withTenant(@Nullable String named) {
-        return new ClusterAddress(name, endpoints, ca, certificate, key, login, named);
+        return new ClusterAddress(name, endpoints, ca, certificate, key, login, named, transport, pin);
     }
 
     /// Returns the address of one node, with the same credentials.
     public ClusterAddress only(URI endpoint) {
         return new ClusterAddress(
-                endpoint.getAuthority(), List.of(endpoint), ca, certificate, key, login, tenant);
-    }
+                endpoint.getAuthority(), List.of(endpoint), ca, certificate, key, login, tenant, transport, pin);
+}
 
-    List<ManagedChannel> connect() throws IOException {
+/// Returns the same address for a client that may reach another cluster than the others.
+public ClusterAddress unpinned() {
+return new ClusterAddress(name, endpoints, ca, certificate, key, login, tenant, transport, new ClusterPin());
+}
+
+    List<Endpoint> connect() throws IOException {
         boolean secure = endpoints.stream().anyMatch(url -> "https".equals(url.getScheme()));
-        return Channels.to(endpoints, secure ? tls() : null, Integer.MAX_VALUE);
+        SslContext tls = secure ? tls() : null;
+return endpoints.stream().map(url -> new Endpoint(url, transport.open(url, tls), this)).toList();
     }
 
     private SslContext tls() throws IOException {
         try {
-            return CommandTls.context(ca, certificate, key);
+            return CommandTls.context(ca, certificate, key, transport.verifies());
         } catch (IllegalArgumentException | IOException e) {
             throw new IOException(name + ": the certificates can't be used: " + e.getMessage(), e);
         }

@@ -1,5 +1,8 @@
 package io.lattice.cli.client;
 
+import io.lattice.gateway.groups.Blocking;
+import java.util.Objects;
+import io.grpc.Deadline;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -80,10 +83,11 @@ public final class EtcdClient implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final ClusterAddress address;
-    private final List<ManagedChannel> channels;
+    private final List<Endpoint> endpoints;
     private final long patienceNanos;
     private volatile int current;
     private volatile boolean reached;
+private volatile boolean compared;
     private volatile @Nullable String token;
     private volatile @Nullable String tenant;
 
@@ -101,8 +105,14 @@ public final class EtcdClient implements AutoCloseable {
         this.patienceNanos = patience.toNanos();
         this.address = address;
         this.tenant = address.tenant();
-        this.channels = address.connect();
-    }
+        this.endpoints = address.connect();
+this.compared = endpoints.size() == 1;
+}
+
+/// Lets the endpoints belong to several lives of a cluster. The client stays with the first that responds.
+public void allowSeveralLives() {
+compared = true;
+}
 
     public <T> T kv(Function<KVGrpc.KVBlockingStub, T> request)
             throws IOException, InterruptedException {
@@ -179,11 +189,11 @@ public final class EtcdClient implements AutoCloseable {
     /// Makes a call on the current endpoint, which need not have a leader. It is repeated only if the
     /// endpoint has refused its token. The request sets its own deadline.
     public <T> T once(Function<Channel, T> request) throws EtcdException {
-        ManagedChannel channel = channels.get(current);
-        channel.resetConnectBackoff();
+        Endpoint endpoint = endpoints.get(current);
+endpoint.resetBackoff();
         for (boolean repeated = false; ; repeated = true) {
             try {
-                return request.apply(authorized(channel, false));
+                return request.apply(authorized(endpoint.calls(deadline()), false));
             } catch (StatusRuntimeException e) {
                 if (repeated || !needsLogin(e)) {
                     throw failure(e.getStatus(), e);
@@ -194,7 +204,10 @@ public final class EtcdClient implements AutoCloseable {
     }
 
     private boolean needsLogin(StatusRuntimeException failure) {
-        return is(failure, Refusal.INVALID_TOKEN)
+        if (address.login() instanceof ClusterAddress.Login.Token) {
+return false;
+}
+return is(failure, Refusal.INVALID_TOKEN)
                 || is(failure, Refusal.OLD_AUTH_REVISION)
                 || ("".equals(token) && is(failure, Refusal.USER_EMPTY));
     }
@@ -246,36 +259,69 @@ public final class EtcdClient implements AutoCloseable {
     }
 
     private <T> T call(Function<Channel, T> request) throws IOException, InterruptedException {
-        long began = System.nanoTime();
-        while (true) {
-            passOverHungEndpoint();
-            int tried = current;
-            try {
-                T answer = request.apply(authorized(channels.get(tried), true));
-                reached = true;
-                return answer;
-            } catch (StatusRuntimeException e) {
-                long patience =
-                        reached ? patienceNanos : Math.min(patienceNanos, FIRST_PATIENCE_NANOS);
-                if (!(needsLogin(e) || mayPass(e.getStatus()))
-                        || System.nanoTime() - began >= patience) {
-                    throw failure(e.getStatus(), e);
-                }
-                leave(tried);
-            }
-            Thread.sleep(PAUSE_MS);
-        }
-    }
+requireOneCluster();
+long began = System.nanoTime();
+Deadline deadline = deadline();
+for (int attempts = 1; ; attempts++) {
+passOverHungEndpoint(deadline);
+int tried = current;
+try {
+T answer = request.apply(authorized(endpoints.get(tried).calls(deadline), true));
+reached = true;
+return answer;
+} catch (StatusRuntimeException e) {
+boolean hopeless = !reached && attempts >= endpoints.size() && !needsLogin(e) && Mistakes.lasting(e.getStatus()) != null;
+if (hopeless || !(needsLogin(e) || mayPass(e.getStatus())) || isLate(began, deadline)) {
+throw failure(e.getStatus(), e);
+}
+leave(tried);
+}
+Thread.sleep(PAUSE_MS);
+}
+}
 
-    /// Switches to another endpoint if it connects while the current one neither connects nor fails. A call
+/// Returns the end of `--command-timeout` for a request that begins now, or null.
+private @Nullable Deadline deadline() {
+Duration timeout = address.transport().commandTimeout();
+return timeout == null ? null : Blocking.deadline(timeout);
+}
+
+/// Returns whether there is no time for another attempt.
+private boolean isLate(long beganNanos, @Nullable Deadline deadline) {
+long waited = System.nanoTime() - beganNanos;
+Duration dial = address.transport().dialTimeout();
+if (!reached && dial != null && endpoints.stream().noneMatch(Endpoint::isConnected)) {
+return waited >= dial.toNanos();
+}
+if (deadline != null) {
+return deadline.timeRemaining(TimeUnit.MILLISECONDS) < 2 * PAUSE_MS;
+}
+return waited >= (reached ? patienceNanos : Math.min(patienceNanos, FIRST_PATIENCE_NANOS));
+}
+
+/// Checks once that the endpoints which respond belong to one cluster. Every retried call does this first.
+public void requireOneCluster() throws EtcdException, InterruptedException {
+if (compared) {
+return;
+}
+// The first connection of a process is slow, and must not use up the time of the comparison.
+passOverHungEndpoint(deadline());
+Status verdict = EndpointComparison.of(endpoints);
+if (!verdict.isOk()) {
+throw new EtcdException(String.valueOf(verdict.getDescription()), verdict, null);
+}
+compared = true;
+}
+
+/// Switches to another endpoint if it connects while the current one neither connects nor fails. A call
     /// to a frozen process would otherwise use up the whole time for retries.
-    private void passOverHungEndpoint() throws InterruptedException {
+    private void passOverHungEndpoint(@Nullable Deadline deadline) throws InterruptedException {
         long began = System.nanoTime();
         long waited = 0;
-        while (channels.size() > 1
-                && isConnecting(channels.get(current))
-                && waited < FIRST_PATIENCE_NANOS) {
-            if (waited >= HEAD_START_NANOS) {
+        Duration dial = address.transport().dialTimeout();
+long limit = Math.min(dial == null ? FIRST_PATIENCE_NANOS : dial.toNanos(), deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS));
+while (endpoints.size() > 1 && endpoints.get(current).isConnecting() && waited < limit) {
+if (waited >= Math.min(HEAD_START_NANOS, limit / 2)) {
                 switchToConnectedEndpoint();
             }
             Thread.sleep(CONNECTION_POLL_MS);
@@ -283,14 +329,9 @@ public final class EtcdClient implements AutoCloseable {
         }
     }
 
-    private static boolean isConnecting(ManagedChannel channel) {
-        ConnectivityState state = channel.getState(true);
-        return state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING;
-    }
-
     private void switchToConnectedEndpoint() {
-        for (int i = 0; i < channels.size(); i++) {
-            if (channels.get(i).getState(true) == ConnectivityState.READY) {
+        for (int i = 0; i < endpoints.size(); i++) {
+            if (endpoints.get(i).isConnected()) {
                 token = null;
                 current = i;
                 return;
@@ -305,12 +346,11 @@ public final class EtcdClient implements AutoCloseable {
 
     private void leave(int left) {
         token = null;
-        current = (left + 1) % channels.size();
-        // Otherwise calls would fail immediately during gRPC's backoff after a refused connection.
-        channels.get(current).resetConnectBackoff();
+        current = (left + 1) % endpoints.size();
+        endpoints.get(current).resetBackoff();
     }
 
-    private Channel authorized(ManagedChannel channel, boolean withLeader) {
+    private Channel authorized(Channel channel, boolean withLeader) {
         Metadata headers = new Metadata();
         String named = tenant;
         if (named != null) {
@@ -322,7 +362,10 @@ public final class EtcdClient implements AutoCloseable {
         ClusterAddress.Login login = address.login();
         String held = token;
         if (login != null && held == null) {
-            held = logIn(channel, headers, login);
+            held = switch (login) {
+case ClusterAddress.Login.Password password -> logIn(channel, headers, password);
+case ClusterAddress.Login.Token(String text) -> text;
+};
             token = held;
         }
         if (held != null && !held.isEmpty()) {
@@ -336,7 +379,7 @@ public final class EtcdClient implements AutoCloseable {
     }
 
     /// Returns a token, or an empty string while authentication is disabled.
-    private static String logIn(Channel channel, Metadata headers, ClusterAddress.Login login) {
+    private static String logIn(Channel channel, Metadata headers, ClusterAddress.Login.Password login) {
         try {
             return AuthGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
@@ -373,12 +416,15 @@ public final class EtcdClient implements AutoCloseable {
     }
 
     public EtcdException failure(Status status, @Nullable Throwable cause) {
-        return new EtcdException(
-                address.name() + ": " + CallFailures.describe(status), status, cause);
+        if (status.getCode() == Status.Code.UNIMPLEMENTED && endpoints.get(current).lacksHealthCheck()) {
+return failure(Status.FAILED_PRECONDITION.withDescription(Mistakes.NO_CLIENT_PORT), cause);
+}
+String text = Objects.requireNonNullElse(Mistakes.of(status), CallFailures.describe(status));
+return new EtcdException(address.name() + ": " + text, status, cause);
     }
 
     @Override
     public void close() {
-        channels.forEach(ManagedChannel::shutdownNow);
+        endpoints.forEach(Endpoint::close);
     }
 }

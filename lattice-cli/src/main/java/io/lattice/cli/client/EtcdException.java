@@ -1,5 +1,6 @@
 package io.lattice.cli.client;
 
+import java.util.Objects;
 import io.grpc.Status;
 import io.lattice.cp.client.CallFailures;
 import io.lattice.statemachine.txn.Refusal;
@@ -59,7 +60,7 @@ public final class EtcdException extends IOException {
                     "found an etcd or an older Lattice at the endpoints; allowed a Lattice that has this command",
                     this);
         }
-        return isTransient() ? this : new IOException(reason(), this);
+        return isTransient() || Mistakes.of(status) != null ? this : new IOException(reason(), this);
     }
 
     /// Returns the cause in a few words, for a list of endpoints.
@@ -71,7 +72,7 @@ public final class EtcdException extends IOException {
             default ->
                     below instanceof ConnectException
                             ? "the connection has failed"
-                            : CallFailures.reason(status).replaceFirst("^lattice: ", "");
+                            : Objects.requireNonNullElse(Mistakes.of(status), CallFailures.reason(status)).replaceFirst("^lattice: ", "");
         };
     }
 }

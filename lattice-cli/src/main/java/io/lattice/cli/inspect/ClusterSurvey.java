@@ -1,5 +1,8 @@
 package io.lattice.cli.inspect;
 
+import java.util.Collections;
+import io.lattice.proto.inspect.LinkReport;
+import io.lattice.proto.inspect.DiskReport;
 import io.lattice.proto.console.ClusterView;
 import io.lattice.proto.console.Finding;
 import io.lattice.proto.console.NodeView;
@@ -17,7 +20,10 @@ import java.util.TreeMap;
 
 /// Joins the reports of all nodes into one view of the cluster.
 public final class ClusterSurvey {
-    private final List<Nodes.Answer<NodeReport>> answers;
+    /// A cause of sickness may explain those after it, which the node shows in other groups.
+private static final List<String> CAUSES = List.of("starved", "slow_disk", "unreachable", "cut_off", "lagging");
+
+private final List<Nodes.Answer<NodeReport>> answers;
     private final SortedMap<String, NodeView.Builder> nodes = new TreeMap<>();
     private final SortedMap<String, GroupReport> groups = new TreeMap<>();
     private final Map<String, TenantReport> tenants = new TreeMap<>();
@@ -38,13 +44,13 @@ public final class ClusterSurvey {
         for (Nodes.Answer<NodeReport> answer : answers) {
             if (answer.value() != null) {
                 view.setCluster(answer.value().getCluster()).setTenant(answer.value().getTenant());
-                add(answer.endpoint(), answer.value());
+                add(answer.route(), answer.value());
             }
         }
         for (Nodes.Answer<NodeReport> answer : answers) {
             NodeView.Builder node = nodes.get(answer.node());
             if (node != null && node.getEndpoint().isEmpty()) {
-                node.setEndpoint(answer.endpoint().getAuthority());
+                node.setEndpoint(answer.route().describe());
             }
         }
         Nodes.values(answers).stream()
@@ -56,7 +62,7 @@ public final class ClusterSurvey {
         view.addAllGroups(groups.values()).addAllTenants(ordered(view.getTenant()));
         List<Finding> findings = Findings.of(view, answers);
         return view.addAllFindings(findings)
-                .setHealthy(findings.stream().noneMatch(Finding::getProblem))
+                .setHealthy(findings.stream().noneMatch(finding -> finding.getProblem() || !finding.getAlert().isEmpty()))
                 .setVerdict(verdict(findings))
                 .build();
     }
@@ -83,19 +89,20 @@ public final class ClusterSurvey {
         return nodes.computeIfAbsent(name, _ -> NodeView.newBuilder().setName(name));
     }
 
-    private void add(URI endpoint, NodeReport report) {
-        node(report.getNode())
-                .setState(NodeView.State.UP)
-                .setEndpoint(endpoint.getAuthority())
-                .setVersion(report.getVersion())
-                .setDiskBytes(report.getDiskBytes())
-                .setFreeBytes(report.getFreeBytes());
-        for (MemberReport member : Nodes.membersOf(report)) {
+    /// Returns a node's disks. An older node reports only one.
+static List<DiskReport> disks(NodeReport report) {
+return report.getVitals().getDisksCount() > 0 ? report.getVitals().getDisksList() : List.of(DiskReport.newBuilder().setDirectory("data_dir").setBytes(report.getDiskBytes()).setFreeBytes(report.getFreeBytes()).build());
+}
+
+private void add(Nodes.Route route, NodeReport report) {
+DiskReport fullest = Collections.min(disks(report), Comparator.comparingLong(DiskReport::getFreeBytes));
+NodeView.Builder own = node(report.getNode()).setState(NodeView.State.UP).setEndpoint(route.describe()).setVersion(report.getVersion()).setDiskBytes(fullest.getBytes()).setFreeBytes(fullest.getFreeBytes());
+report.getVitals().getLinksList().stream().mapToLong(LinkReport::getFastestMicros).min().ifPresent(own::setRoundTripMicros);
+for (MemberReport member : Nodes.membersOf(report)) {
             NodeView.Builder node = node(member.getNode());
             node.setSilentSeconds(Math.max(node.getSilentSeconds(), member.getSilentSeconds()));
-            // The longest description is from the group in which the node has done the most.
-            if (member.getSickness().length() > node.getSickness().length()) {
-                node.setSicknessCause(member.getSicknessCause()).setSickness(member.getSickness());
+            if (!member.getSickness().isEmpty() && (node.getSickness().isEmpty() || CAUSES.indexOf(member.getSicknessCause()) < CAUSES.indexOf(node.getSicknessCause()))) {
+node.setSicknessCause(member.getSicknessCause()).setSickness(member.getSickness());
             }
             if (member.getResponds() && node.getState() == NodeView.State.DOWN) {
                 node.setState(NodeView.State.HEARD);

@@ -31,18 +31,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Judges the view of a cluster: what is wrong, and what to do about it. A problem means that
-/// clients are affected, or that the cluster has lost some of its protection.
+/// Judges the view of a cluster: what is wrong, and what to do about it. 
 final class Findings {
     private static final long LAG_ENTRIES_MAX = 5_000;
-    private static final double QUOTA_SHARE_MAX = 0.8;
-    private static final double FREE_DISK_SHARE_MIN = 0.1;
-    private static final int BACKUP_INTERVALS_MAX = 6;
-    private static final long BACKUP_LAG_SECONDS_MIN = 60;
-    private static final long STALLED_SECONDS_MAX = 300;
-
-    private final ClusterViewOrBuilder view;
-    private final List<Finding> findings = new ArrayList<>();
+    
+private final ClusterViewOrBuilder view;
+    private final FindingList findings = new FindingList();
     private final Set<String> down = new TreeSet<>();
 
     private Findings(ClusterViewOrBuilder view) {
@@ -57,42 +51,33 @@ final class Findings {
         Findings found = new Findings(view);
         if (view.getNodesCount() == 0) {
             if (found.explainUnreachedGroup(answers)) {
-                return found.findings;
+                return found.findings.sorted();
             }
             found.explainSilence(answers);
         }
-        found.checkLives(Nodes.values(answers));
-        view.getGroupsList().forEach(found::checkLeader);
-        view.getTenantsList().forEach(found::checkAlarms);
-        view.getNodesList().forEach(found::checkNode);
-        answers.forEach(found::checkAnswer);
-        view.getTenantsList().forEach(found::checkBackup);
         List<NodeReport> reports = Nodes.values(answers);
-        found.checkBackupTargets(reports);
-        found.checkImports(reports);
-        found.checkTenantData(reports);
-        found.checkVersions();
-        found.checkHeldLevels(reports);
-        return found.findings.stream()
-                .distinct()
-                .sorted(Comparator.comparing(finding -> !finding.getProblem()))
-                .toList();
-    }
+TenantFindings tenants = new TenantFindings(view, found.findings);
+VitalFindings vitals = new VitalFindings(view, reports, found.findings);
+found.checkLives(reports);
+vitals.checkStalledDisks();
+view.getGroupsList().forEach(found::checkLeader);
+view.getTenantsList().forEach(tenants::checkAlarms);
+view.getNodesList().forEach(found::checkNode);
+answers.forEach(found::checkAnswer);
+tenants.checkProtection(reports);
+vitals.checkOthers();
+new LinkFindings(view, found.findings).check(answers);
+found.checkVersions(reports);
+found.checkHeldLevels(reports);
+return found.findings.sorted();
+}
 
-    private void problem(String text, String advice) {
-        findings.add(Finding.newBuilder().setProblem(true).setText(text).setAdvice(advice).build());
-    }
-
-    private void warning(String text, String advice) {
-        findings.add(Finding.newBuilder().setText(text).setAdvice(advice).build());
-    }
-
-    /// Returns whether a node runs, but cannot ask the caller's group whether the caller is root.
+/// Returns whether a node runs, but cannot ask the caller's group whether the caller is root.
     private boolean explainUnreachedGroup(List<Nodes.Answer<NodeReport>> answers) {
         for (Nodes.Answer<NodeReport> answer : answers) {
             EtcdException failure = answer.failure();
             if (failure != null && failure.reason().endsWith(Tenant.UNREACHED)) {
-                problem(
+                findings.problem(
                         "The caller's group seems to be down (%s).".formatted(answer.describe()),
                         "Start the nodes of that group, or add them to --endpoints.");
                 return true;
@@ -111,15 +96,15 @@ final class Findings {
                         .filter(reason -> reason.startsWith("etcdserver: "))
                         .toList();
         if (refusals.isEmpty()) {
-            problem(
+            findings.problem(
                     "No endpoint responds.",
                     "Check --endpoints and the certificates. A node that has started without a majority opens its port only once it finds one.");
         } else if (refusals.stream().anyMatch(reason -> reason.contains("too many requests"))) {
-            problem(
+            findings.problem(
                     "The tenant has used up its rate quota.",
                     "A certificate's user needs no login, and gets the status nevertheless.");
         } else {
-            problem(
+            findings.problem(
                     "A node runs, but cannot log the user in. The tenant's group seems to have no leader.",
                     "Start the nodes that are down. A certificate's user needs no login, and gets the whole status.");
         }
@@ -141,16 +126,18 @@ final class Findings {
                                         Collectors.mapping(
                                                 NodeReport::getNode, Collectors.toList())));
         if (!rivals.isEmpty()) {
-            problem(
+            findings.problem(
                     "The catalog in group g1 lacks changes of the copy on %s. Mend this first, because it separates the nodes."
                             .formatted(String.join(" and ", rivals)),
                     "If g1 was restored, forced or emptied, send `lattice catalog rebuild --from-node %s` to one of its nodes. If that copy is left over from a former cluster, stop its node."
                             .formatted(rivals.getFirst()));
         } else if (lives.size() > 1) {
-            problem(
+            findings.problem(
                     "The nodes belong to different lives of the cluster: %s.".formatted(lives),
-                    "One is a restored, forced or new cluster. Give clients and --endpoints the nodes of only one.");
-        }
+                    "Each life is a separate cluster: a restored or forced one, or one whose nodes began without cluster.peers. Give clients and --endpoints the nodes of only one.");
+} else if (reports.stream().map(NodeReport::getCluster).distinct().count() > 1) {
+findings.problem("The nodes belong to clusters with different names.", "Give clients and --endpoints the nodes of only one.");
+}
     }
 
     private static List<String> voters(GroupReport group) {
@@ -173,53 +160,23 @@ final class Findings {
                 voters(group).stream().filter(down::contains).collect(Collectors.joining(" and "));
         if (group.getConfirmed()) {
             if (group.getDurability().equals("sync") && !missing.isEmpty()) {
-                problem(
+                findings.problem(
                         "Writes to group %s fail, because its durability is sync and needs %s."
                                 .formatted(group.getName(), missing),
                         "Start %s.".formatted(missing));
             }
         } else if (spareVoters(group) < 0) {
-            problem(
-                    "Group %s has no leader, because it has no majority without %s."
+            findings.problem(
+                    "LatticeNoLeader", "Group %s has no leader, because it has no majority without %s."
                             .formatted(group.getName(), missing),
                     "Start %s. If a majority has lost its data, follow docs/lost-majority.md."
                             .formatted(missing));
         } else {
-            problem(
-                    "Group %s has no leader, although a majority of its voters runs."
+            findings.problem(
+                    "LatticeNoLeader", "Group %s has no leader, although a majority of its voters runs."
                             .formatted(group.getName()),
-                    "An election takes a few seconds. If this lasts, check that the nodes reach each other's Raft ports. If a majority has lost its data, follow docs/lost-majority.md.");
+                    "An election takes a few seconds. If this lasts, check the nodes' disks, and that they reach each other's Raft ports. If a majority has lost its data, follow docs/lost-majority.md.");
         }
-    }
-
-    private void checkAlarms(TenantReport tenant) {
-        if (tenant.getAlarmsList().contains(AlarmType.CORRUPT.name())) {
-            problem(
-                    "Tenant %s has the alarm CORRUPT, and its writes are refused."
-                            .formatted(tenant.getName()),
-                    "`etcdctl alarm list` names the member. Follow docs/troubleshooting.md.");
-        }
-        if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
-            problem(
-                    "Tenant %s is full, and its writes are refused.".formatted(tenant.getName()),
-                    usageAdvice(tenant) + " Follow docs/free-space.md.");
-        } else if (tenant.getQuotaBytes() > 0
-                && tenant.getStoredBytes() > QUOTA_SHARE_MAX * (double) tenant.getQuotaBytes()) {
-            warning(
-                    "Tenant %s uses %s of its quota of %s."
-                            .formatted(
-                                    tenant.getName(),
-                                    Table.bytes(tenant.getStoredBytes()),
-                                    Table.bytes(tenant.getQuotaBytes())),
-                    usageAdvice(tenant) + " Compact its history, or raise the quota.");
-        }
-    }
-
-    private String usageAdvice(TenantReport tenant) {
-        return view.getTenantsCount() == 1
-                ? "`lattice du` shows what fills it."
-                : "`lattice du --tenant %s` shows its clients and listed administrators what fills it."
-                        .formatted(tenant.getName());
     }
 
     private void checkNode(NodeView node) {
@@ -231,7 +188,7 @@ final class Findings {
                                     voters(group).contains(name) && spareVoters(group) == 0)
                             .map(GroupReport::getName)
                             .collect(Collectors.joining(" and "));
-            problem(
+            findings.problem(
                     "Node %s %s.%s"
                             .formatted(
                                     name,
@@ -249,27 +206,21 @@ final class Findings {
                                     .formatted(name)
                             : "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
         } else if (!node.getSickness().isEmpty()) {
-            problem(
-                    "Node %s is sick: %s".formatted(name, node.getSickness()),
+            findings.problem(
+                    "LatticeNodeSick", "Node %s is sick: %s".formatted(name, node.getSickness()),
                     sicknessAdvice(node.getSicknessCause()) + " See docs/sick-nodes.md.");
         } else if (node.getState() == NodeView.State.HEARD) {
-            warning(
+            findings.warning(
                     "Node %s runs, but has sent no report. Tenants that no other node reports are not checked."
                             .formatted(name),
                     "Add an address at which you reach it to --endpoints.");
         } else if (node.getLagEntries() > LAG_ENTRIES_MAX) {
-            warning(
-                    "Node %s is %s log entries behind."
+            findings.warning(
+                    "LatticeReplicaLags", "Node %s is %s log entries behind."
                             .formatted(name, Table.count(node.getLagEntries())),
                     "It may be catching up. If the number does not fall, check its disk and its network.");
         }
-        if (node.getFreeBytes() < FREE_DISK_SHARE_MIN * (double) node.getDiskBytes()) {
-            warning(
-                    "Node %s has only %s of free disk space."
-                            .formatted(name, Table.bytes(node.getFreeBytes())),
-                    "Free some space. A node stops when its disk is full.");
         }
-    }
 
     private static String sicknessAdvice(String cause) {
         return switch (cause) {
@@ -292,13 +243,13 @@ final class Findings {
         }
         String text = "There is no report from %s.".formatted(answer.describe());
         if (failure.hasCode(Status.Code.UNIMPLEMENTED)) {
-            warning(text, "Finish the upgrade.");
+            findings.warning(text, "Finish the upgrade.");
         } else if (failure.is(Refusal.NOT_FOR_LEARNER)) {
-            warning(
+            findings.warning(
                     text,
                     "A learner cannot log users in. Promote it, or leave it out of --endpoints.");
         } else {
-            problem(text, "Check that the node runs, and that clients reach this address.");
+            findings.problem(text, "Check that the node runs, and that clients reach this address.");
         }
     }
 
@@ -314,8 +265,8 @@ final class Findings {
                             .anyMatch(group ->
                                     group.getName().equals(own.getName())
                                             && group.getConfirmed())) {
-                problem(
-                        "Node %s runs, but cannot serve linearizable reads of group %s."
+                findings.problem(
+                        "LatticeCannotLinearize", "Node %s runs, but cannot serve linearizable reads of group %s."
                                 .formatted(node, own.getName()),
                         "It may be catching up. If this lasts, check that it reaches the other nodes' Raft ports.");
             }
@@ -325,23 +276,23 @@ final class Findings {
         String state = report.getManifestState();
         if (state.equals(CacheState.STALE.toString())
                 || state.equals(CacheState.EXPIRED.toString())) {
-            problem(
-                    "Node %s refuses linearizable reads, because it has lost the control plane."
+            findings.problem(
+                    "LatticeControlPlaneCacheNotFresh", "Node %s refuses linearizable reads, because it has lost the control plane."
                             .formatted(node),
                     "Bring the control plane back. See docs/control-plane.md.");
         } else if (state.equals(CacheState.CACHED.toString())) {
-            warning(
-                    "Node %s does not reach the control plane.".formatted(node),
+            findings.warning(
+                    "LatticeControlPlaneCacheNotFresh", "Node %s does not reach the control plane.".formatted(node),
                     "Bring it back before the grace period ends. See docs/control-plane.md.");
         }
         if (report.getOpenToUnlisted()) {
-            warning(
+            findings.warning(
                     "The cluster is open: a certificate that was never listed may use the default tenant, and administer all tenants unless admin.identities is set.",
                     "`lattice cluster close --admin IDENTITY` closes it. Finish a held upgrade and list the default tenant's clients first. See docs/security.md.");
         }
         if (report.getManifestRefused()) {
-            warning(
-                    "Node %s has refused the control plane's manifest, and uses an earlier one."
+            findings.warning(
+                    "LatticeManifestRefused", "Node %s has refused the control plane's manifest, and uses an earlier one."
                             .formatted(node),
                     "Its log names the errors.");
         }
@@ -350,7 +301,7 @@ final class Findings {
     private void checkOtherGroups(NodeReport report) {
         report.getAwaitedGroupsMap()
                 .forEach((group, other) ->
-                        problem(
+                        findings.problem(
                                 "Group %s was restored, forced or joined, and withholds its tenants until group %s confirms that none has moved there."
                                         .formatted(group, other),
                                 other.equals(StandaloneManifest.GROUP)
@@ -360,114 +311,13 @@ final class Findings {
         report.getRemovedGroupsMap()
                 .forEach((node, group) -> {
                     if (down.contains(node)) {
-                        warning(
+                        findings.warning(
                                 "Node %s was in the removed group %s. If it has been cut off since before the removal, it may still accept writes there, which are lost."
                                         .formatted(node, group),
                                 "Reconnect it, or make sure that it is stopped. If it is gone for good, run `lattice node remove %s`."
                                         .formatted(node));
                     }
                 });
-    }
-
-    /// Only an administrator gets the problems, which compare all groups.
-    private void checkTenantData(List<NodeReport> reports) {
-        Set<String> named = new HashSet<>();
-        for (NodeReport report : reports) {
-            for (TenantProblem found : report.getTenantProblemsList()) {
-                if (named.add(found.getTenant())) {
-                    problem(found.getText(), found.getAdvice());
-                }
-            }
-        }
-        for (NodeReport report : reports) {
-            for (String tenant : report.getMissingTenantsList()) {
-                if (named.add(tenant)) {
-                    problem(
-                            "Tenant %s is not in its group, and serves no clients."
-                                    .formatted(tenant),
-                            "`lattice tenant show %s` tells an administrator what to do."
-                                    .formatted(tenant));
-                }
-            }
-        }
-    }
-
-    private void checkBackup(TenantReport tenant) {
-        BackupReport backup = tenant.getBackup();
-        String advice = "`lattice backup status` shows the details.";
-        if (backup.getState() == TenantBackup.State.FAILING) {
-            problem(
-                    "The backup of tenant %s fails.".formatted(tenant.getName()),
-                    backup.getDecision().isEmpty()
-                            ? advice
-                            : "The cause is that %s.".formatted(backup.getDecision()));
-        } else if (backup.getLagSeconds()
-                > Math.max(
-                        BACKUP_LAG_SECONDS_MIN,
-                        BACKUP_INTERVALS_MAX * backup.getIntervalSeconds())) {
-            problem(
-                    "The backup of tenant %s is %s behind."
-                            .formatted(
-                                    tenant.getName(),
-                                    Durations.format(Duration.ofSeconds(backup.getLagSeconds()))),
-                    advice);
-        } else if (backup.getState() == TenantBackup.State.NO_BASE) {
-            warning(
-                    "Tenant %s cannot be restored until its backup has a base."
-                            .formatted(tenant.getName()),
-                    advice);
-        }
-    }
-
-    /// Only a group's leader writes backups, so a node without `backup.to` stops them while it leads.
-    private void checkBackupTargets(List<NodeReport> reports) {
-        if (reports.stream()
-                .flatMap(report -> report.getTenantsList().stream())
-                .noneMatch(tenant ->
-                        tenant.hasBackup()
-                                && tenant.getBackup().getState() != TenantBackup.State.ARRIVING)) {
-            return;
-        }
-        for (NodeReport report : reports) {
-            if (report.getTenantsList().stream().anyMatch(tenant -> !tenant.hasBackup())) {
-                String text =
-                        "Node %s has no backup.to, so its groups are not backed up while it leads them."
-                                .formatted(report.getNode());
-                String advice = "Give all nodes the same section `backup`.";
-                if (report.getGroupsList().stream()
-                        .anyMatch(group -> group.getLeader().equals(report.getNode()))) {
-                    problem(text, advice);
-                } else {
-                    warning(text, advice);
-                }
-            }
-        }
-    }
-
-    /// An importer calls only one member, so the member that has seen it last decides.
-    private void checkImports(List<NodeReport> reports) {
-        if (view.getNodesList().stream()
-                .anyMatch(node -> node.getState() == NodeView.State.HEARD)) {
-            // That member may be one that has sent no report.
-            return;
-        }
-        Map<String, Long> stalled = new TreeMap<>();
-        reports.stream()
-                .flatMap(report -> report.getTenantsList().stream())
-                .filter(tenant -> tenant.getBackup().getState() == TenantBackup.State.ARRIVING)
-                .forEach(tenant ->
-                        stalled.merge(
-                                tenant.getName(),
-                                tenant.getBackup().getStalledSeconds(),
-                                Math::min));
-        stalled.forEach((tenant, seconds) -> {
-            if (seconds > STALLED_SECONDS_MAX) {
-                warning(
-                        "The standby or restore of tenant %s has made no progress for %s."
-                                .formatted(tenant, Durations.format(Duration.ofSeconds(seconds))),
-                        "Run its `lattice backup follow` or `lattice backup restore` again, and read its output.");
-            }
-        });
     }
 
     private void checkHeldLevels(List<NodeReport> reports) {
@@ -489,7 +339,7 @@ final class Findings {
                             .distinct()
                             .sorted()
                             .collect(Collectors.joining(" and "));
-            warning(
+            findings.warning(
                     passed.isEmpty()
                             ? held + ", so newer features are off."
                             : "%s, but it is already higher in %s. A rollback to that level is not possible."
@@ -498,7 +348,7 @@ final class Findings {
         });
     }
 
-    private void checkVersions() {
+    private void checkVersions(List<NodeReport> reports) {
         List<String> versions =
                 view.getNodesList().stream()
                         .map(NodeView::getVersion)
@@ -507,9 +357,12 @@ final class Findings {
                         .sorted()
                         .toList();
         if (versions.size() > 1) {
-            warning(
+            findings.warning(
                     "The nodes run different versions: %s.".formatted(String.join(", ", versions)),
                     "Finish the upgrade.");
-        }
+        } else if (reports.stream().filter(NodeReport::hasVitals).map(report -> report.getVitals().getOwnLevel()).distinct().count() > 1) {
+findings.warning("The nodes run different builds: %s.".formatted(reports.stream().filter(NodeReport::hasVitals).map(report -> "%s knows feature level %d".formatted(report.getNode(), report.getVitals().getOwnLevel())).collect(Collectors.joining(", "))), "Finish the upgrade.");
+}
+reports.stream().filter(report -> !report.hasVitals()).forEach(report -> findings.warning("Node %s is too old to report its certificates, errors and disks.".formatted(report.getNode()), "Upgrade it. Until then, rely on the alert rules."));
     }
 }

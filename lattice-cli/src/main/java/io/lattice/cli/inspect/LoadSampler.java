@@ -4,7 +4,6 @@ import io.lattice.cli.client.EtcdException;
 import io.lattice.proto.inspect.LoadRequest;
 import io.lattice.proto.inspect.LoadResponse;
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,10 +29,11 @@ public final class LoadSampler {
     private final Lock sampling = new ReentrantLock();
 
     // Guarded by the lock.
-    private final Map<URI, CompletableFuture<Nodes.Answer<LoadResponse>>> inFlight =
+    private final Map<Nodes.Route, CompletableFuture<Nodes.Answer<LoadResponse>>> inFlight =
             new LinkedHashMap<>();
-    private final Map<URI, LoadResponse> previous = new HashMap<>();
+    private final Map<Nodes.Route, LoadResponse> previous = new HashMap<>();
     private boolean discovered;
+private CompletableFuture<Void> refresh = CompletableFuture.completedFuture(null);
 
     /// What the nodes have counted since the previous sample.
     ///
@@ -54,21 +54,23 @@ public final class LoadSampler {
             if (!discovered) {
                 discovered = nodes.reports().stream().anyMatch(answer -> answer.value() != null);
             }
-            nodes.endpoints().forEach(endpoint -> inFlight.computeIfAbsent(endpoint, this::ask));
-            awaitResponses(wait);
-            return collect();
+            List<Nodes.Route> routes = nodes.routes();
+inFlight.keySet().retainAll(routes);
+routes.forEach(route -> inFlight.computeIfAbsent(route, this::ask));
+awaitResponses(wait);
+return collect(routes);
         } finally {
             sampling.unlock();
         }
     }
 
-    private CompletableFuture<Nodes.Answer<LoadResponse>> ask(URI endpoint) {
-        LoadResponse last = previous.get(endpoint);
+    private CompletableFuture<Nodes.Answer<LoadResponse>> ask(Nodes.Route route) {
+        LoadResponse last = previous.get(route);
         LoadRequest request =
                 last == null
                         ? LoadRequest.getDefaultInstance()
                         : LoadRequest.newBuilder().setFrom(last.getNext()).build();
-        return nodes.ask(endpoint, stub -> stub.load(request));
+        return nodes.ask(route, stub -> stub.load(request));
     }
 
     private void awaitResponses(Duration wait) throws InterruptedException {
@@ -82,23 +84,26 @@ public final class LoadSampler {
         }
     }
 
-    private Sample collect() throws EtcdException {
+    private Sample collect(List<Nodes.Route> routes) throws EtcdException {
         List<Nodes.Answer<LoadResponse>> answers = new ArrayList<>();
-        for (URI endpoint : nodes.endpoints()) {
-            CompletableFuture<Nodes.Answer<LoadResponse>> call = inFlight.get(endpoint);
+        for (Nodes.Route route : routes) {
+            CompletableFuture<Nodes.Answer<LoadResponse>> call = inFlight.get(route);
             if (call != null && call.isDone()) {
-                inFlight.remove(endpoint);
+                inFlight.remove(route);
                 answers.add(call.join());
             } else {
-                answers.add(nodes.answer(endpoint, null, null));
+                answers.add(nodes.pending(route));
             }
         }
         Nodes.requireAccepted(answers);
-        // Two endpoints may lead to the same node.
+        if (refresh.isDone() && answers.stream().anyMatch(answer -> answer.failure() != null)) {
+refresh = nodes.refresh();
+}
+// Two endpoints may lead to the same node.
         Map<String, LoadResponse> byNode = new TreeMap<>();
         for (Nodes.Answer<LoadResponse> answer : answers) {
             if (answer.value() != null) {
-                previous.put(answer.endpoint(), answer.value());
+                previous.put(answer.route(), answer.value());
                 byNode.putIfAbsent(answer.value().getNode(), answer.value());
             }
         }

@@ -1,5 +1,10 @@
 package io.lattice.cli.inspect;
 
+import java.util.TreeMap;
+import io.grpc.Metadata;
+import io.lattice.gateway.inspect.NodeViews;
+import java.util.LinkedHashSet;
+import io.grpc.stub.MetadataUtils;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
@@ -33,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Reaches each node of a cluster by itself. It begins with the given endpoints, and adds the client
-/// URLs of the nodes that they name. Thread-safe.
+/// Reaches each node of a cluster. It begins with the given endpoints, and asks the nodes that they name
+/// through one of them. If that fails, it calls such a node at its client URL. Thread-safe.
 public final class Nodes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Nodes.class);
 
@@ -43,125 +48,141 @@ public final class Nodes implements AutoCloseable {
 
     private final ClusterAddress address;
     private final Map<URI, EtcdClient> clients = new ConcurrentHashMap<>();
-    private final Map<URI, String> names = new ConcurrentHashMap<>();
+    private final Map<Route, String> names = new ConcurrentHashMap<>();
+private final boolean severalClusters;
+private final List<Route> given;
+
+/// The routes of the latest reports, beginning with the given endpoints.
+private volatile List<Route> routes;
 
     /// The nodes that the latest reports have named, and the number of all nodes by those reports.
-    private volatile Set<String> named = Set.of();
+    private volatile List<MemberReport> named = List.of();
 
     private volatile int clusterNodes;
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
-    /// What one endpoint has responded.
-    ///
-    /// @param given whether the user has named the endpoint
-    /// @param node the node that is known to be there, or empty
-    /// @param value null after a failure
-    record Answer<T>(
-            URI endpoint,
-            boolean given,
-            String node,
-            @Nullable T value,
-            @Nullable EtcdException failure) {
-        /// Describes the failure.
-        String describe() {
-            String place =
-                    node.isEmpty()
-                            ? endpoint.getAuthority()
-                            : "%s at %s".formatted(node, endpoint.getAuthority());
-            return place + ": " + (failure == null ? "no response yet" : failure.brief());
-        }
-    }
+    /// The way to one node.
+///
+/// @param behind the node that the endpoint is asked about, or empty for the endpoint's own
+record Route(URI endpoint, String behind) {
+String describe() {
+return (behind.isEmpty() ? "" : "via ") + endpoint.getAuthority();
+}
+}
 
-    /// Connects on first use.
-    ///
-    /// @throws IOException if the certificates cannot be used
-    public Nodes(ClusterAddress address) throws IOException {
-        this.address = address;
-        for (URI endpoint : address.endpoints()) {
-            add(endpoint);
-        }
-    }
+/// What one node has responded.
+///
+/// @param given whether the user has named the node's endpoint
+/// @param node the node that is known to be there, or empty
+/// @param value null after a failure
+/// @param sentMs when the call began, by this machine's clock
+record Answer<T>(Route route, boolean given, String node, @Nullable T value, @Nullable EtcdException failure, long sentMs, long receivedMs) {
+/// Describes the failure.
+String describe() {
+String place = node.isEmpty() ? route.describe() : node + (route.behind().isEmpty() ? " at " : " ") + route.describe();
+return place + ": " + (failure == null ? "no response yet" : failure.brief());
+}
+}
 
-    private synchronized void add(URI endpoint) throws IOException {
-        if (!clients.containsKey(endpoint)) {
-            clients.put(endpoint, new EtcdClient(address.only(endpoint)));
-        }
-    }
+/// Connects on first use, and stays with the cluster that responds first.
+///
+/// @throws IOException if the certificates cannot be used
+public Nodes(ClusterAddress address) throws IOException {
+this(address, false);
+}
 
-    /// Returns the known endpoints, beginning with the given ones.
-    List<URI> endpoints() {
-        return Stream.concat(address.endpoints().stream(), clients.keySet().stream().sorted())
-                .distinct()
-                .toList();
-    }
+private Nodes(ClusterAddress address, boolean severalClusters) throws IOException {
+this.address = address;
+this.severalClusters = severalClusters;
+this.given = address.endpoints().stream().map(endpoint -> new Route(endpoint, "")).toList();
+this.routes = given;
+for (URI endpoint : address.endpoints()) {
+add(endpoint);
+}
+}
 
-    /// Starts a call at one endpoint. The future does not fail.
-    <T> CompletableFuture<Answer<T>> ask(
-            URI endpoint, Function<InspectGrpc.InspectBlockingStub, T> call) {
-        EtcdClient client = Objects.requireNonNull(clients.get(endpoint));
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        T value =
-                                client.once(channel ->
-                                        call.apply(
-                                                InspectGrpc.newBlockingStub(channel)
-                                                        .withDeadlineAfter(
-                                                                CALL_SECONDS, TimeUnit.SECONDS)));
-                        return answer(endpoint, value, null);
-                    } catch (EtcdException e) {
-                        return answer(endpoint, null, e);
-                    }
-                },
-                threads);
-    }
+/// Returns nodes that may belong to different clusters, for a caller that compares their reports.
+public static Nodes ofAnyCluster(ClusterAddress address) throws IOException {
+return new Nodes(address, true);
+}
 
-    <T> Answer<T> answer(URI endpoint, @Nullable T value, @Nullable EtcdException failure) {
-        return new Answer<>(
-                endpoint,
-                address.endpoints().contains(endpoint),
-                names.getOrDefault(endpoint, ""),
-                value,
-                failure);
-    }
+private synchronized void add(URI endpoint) throws IOException {
+if (!clients.containsKey(endpoint)) {
+clients.put(endpoint, new EtcdClient((severalClusters ? address.unpinned() : address).only(endpoint)));
+}
+}
 
-    /// Makes a call at several endpoints at once.
-    <T> List<Answer<T>> askAll(
-            List<URI> endpoints, BiFunction<URI, InspectGrpc.InspectBlockingStub, T> call) {
-        return endpoints.stream()
-                .map(endpoint -> ask(endpoint, stub -> call.apply(endpoint, stub)))
-                .toList()
-                .stream()
-                .map(CompletableFuture::join)
-                .toList();
-    }
+List<Route> routes() {
+return routes;
+}
 
-    /// Asks all nodes for their reports, and learns of further nodes from them.
-    ///
-    /// @throws EtcdException if no node reports, and one of them has refused the call
-    List<Answer<NodeReport>> reports() throws IOException {
-        Map<URI, Answer<NodeReport>> answers = new LinkedHashMap<>();
-        for (List<URI> next = endpoints(); !next.isEmpty(); ) {
-            askAll(
-                            next,
-                            (endpoint, stub) ->
-                                    stub.status(
-                                            NodeReportRequest.newBuilder()
-                                                    .setAllNodes(
-                                                            address.endpoints().contains(endpoint))
-                                                    .build()))
-                    .forEach(answer -> answers.put(answer.endpoint(), answer));
-            learn(answers.values());
-            next = endpoints().stream().filter(endpoint -> !answers.containsKey(endpoint)).toList();
-        }
-        requireAccepted(answers.values());
-        return answers.values().stream()
-                .map(it -> answer(it.endpoint(), it.value(), it.failure()))
-                .toList();
-    }
+/// Starts a call to one node. The future does not fail.
+<T> CompletableFuture<Answer<T>> ask(Route route, Function<InspectGrpc.InspectBlockingStub, T> call) {
+EtcdClient client = Objects.requireNonNull(clients.get(route.endpoint()));
+Metadata headers = new Metadata();
+if (!route.behind().isEmpty()) {
+headers.put(NodeViews.NODE, route.behind());
+}
+long sentMs = System.currentTimeMillis();
+return CompletableFuture.supplyAsync(() -> {
+try {
+T value = client.once(channel -> call.apply(InspectGrpc.newBlockingStub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+return answer(route, value, null, sentMs, System.currentTimeMillis());
+} catch (EtcdException e) {
+return answer(route, null, e, 0, 0);
+}
+}, threads);
+}
 
-    /// Returns the responses of the endpoints that have responded.
+/// Returns the answer of a node whose call is still in flight.
+<T> Answer<T> pending(Route route) {
+return answer(route, null, null, 0, 0);
+}
+
+private <T> Answer<T> answer(Route route, @Nullable T value, @Nullable EtcdException failure, long sentMs, long receivedMs) {
+return new Answer<>(route, given.contains(route), names.getOrDefault(route, route.behind()), value, failure, sentMs, receivedMs);
+}
+
+/// Makes a call to several nodes at once.
+<T> List<Answer<T>> askAll(Collection<Route> asked, BiFunction<Route, InspectGrpc.InspectBlockingStub, T> call) {
+return asked.stream().map(route -> ask(route, stub -> call.apply(route, stub))).toList().stream().map(CompletableFuture::join).toList();
+}
+
+/// Asks all nodes for their reports, and finds the routes to them anew.
+///
+/// @throws EtcdException if no node reports, and one of them has refused the call
+List<Answer<NodeReport>> reports() throws IOException {
+List<Answer<NodeReport>> answers = new ArrayList<>();
+Set<Route> tried = new HashSet<>();
+for (Collection<Route> next = given; !next.isEmpty(); next = further(answers, tried)) {
+tried.addAll(next);
+askAll(next, (route, stub) -> stub.status(NodeReportRequest.newBuilder().setAllNodes(given.contains(route)).build())).stream().filter(Nodes::isUsable).forEach(answers::add);
+learn(answers);
+}
+requireAccepted(answers);
+routes = answers.stream().map(Answer::route).toList();
+return answers.stream().map(it -> answer(it.route(), it.value(), it.failure(), it.sentMs(), it.receivedMs())).toList();
+}
+
+/// An older node ignores the name of the node behind it, and describes itself.
+private static boolean isUsable(Answer<NodeReport> answer) {
+String behind = answer.route().behind();
+return behind.isEmpty() || (answer.value() != null && answer.value().getNode().equals(behind));
+}
+
+/// Finds the routes anew in the background. The future does not fail.
+CompletableFuture<Void> refresh() {
+return CompletableFuture.runAsync(() -> {
+try {
+var _ = reports();
+} catch (IOException e) {
+LOG.debug("the nodes refuse to report", e);
+}
+}, threads);
+}
+
+/// Returns the responses of the endpoints that have responded.
     static <T> List<T> values(Collection<Answer<T>> answers) {
         return answers.stream().map(Answer::value).filter(Objects::nonNull).toList();
     }
@@ -187,7 +208,7 @@ public final class Nodes implements AutoCloseable {
                 covered.add(answer.node());
             }
         }
-        for (String node : named) {
+        for (String node : named.stream().map(MemberReport::getNode).sorted().toList()) {
             if (covered.add(node)) {
                 missing.add(node + ": its client URL is not known");
             }
@@ -198,33 +219,45 @@ public final class Nodes implements AutoCloseable {
         return missing;
     }
 
-    private void learn(Collection<Answer<NodeReport>> answers) throws IOException {
-        Set<String> reported = new HashSet<>();
-        List<MemberReport> members = new ArrayList<>();
-        for (Answer<NodeReport> answer : answers) {
-            if (answer.value() != null) {
-                names.put(answer.endpoint(), answer.value().getNode());
-                reported.add(answer.value().getNode());
-                members.addAll(membersOf(answer.value()));
-                clusterNodes = answer.value().getClusterNodes();
-            }
-        }
-        if (!reported.isEmpty()) {
-            named =
-                    members.stream()
-                            .map(MemberReport::getNode)
-                            .collect(Collectors.toCollection(TreeSet::new));
-        }
-        for (MemberReport member : members) {
-            URI url = reported.contains(member.getNode()) ? null : urlOf(member);
-            if (url != null) {
-                names.put(url, member.getNode());
-                add(url);
-            }
-        }
-    }
+    private void learn(List<Answer<NodeReport>> answers) {
+List<MemberReport> members = new ArrayList<>();
+for (Answer<NodeReport> answer : answers) {
+if (answer.value() != null) {
+names.put(answer.route(), answer.value().getNode());
+members.addAll(membersOf(answer.value()));
+clusterNodes = answer.value().getClusterNodes();
+}
+}
+if (!members.isEmpty()) {
+named = List.copyOf(members);
+}
+}
 
-    /// Returns all nodes that a report names. A node may occur several times.
+/// Returns the next route to try for each node that has not reported.
+private Collection<Route> further(List<Answer<NodeReport>> answers, Set<Route> tried) throws IOException {
+Map<String, Route> next = new TreeMap<>();
+Set<String> relayed = tried.stream().map(Route::behind).collect(Collectors.toSet());
+for (Answer<NodeReport> answer : answers) {
+if (answer.value() != null && answer.route().behind().isEmpty()) {
+membersOf(answer.value()).stream().filter(member -> member.getResponds() && !relayed.contains(member.getNode())).forEach(member -> next.putIfAbsent(member.getNode(), new Route(answer.route().endpoint(), member.getNode())));
+}
+}
+Set<String> reported = values(answers).stream().map(NodeReport::getNode).collect(Collectors.toSet());
+next.keySet().removeAll(reported);
+for (MemberReport member : named) {
+URI url = reported.contains(member.getNode()) ? null : urlOf(member);
+if (url != null) {
+Route direct = new Route(url, "");
+names.putIfAbsent(direct, member.getNode());
+if (!tried.contains(direct) && next.putIfAbsent(member.getNode(), direct) == null) {
+add(url);
+}
+}
+}
+return new LinkedHashSet<>(next.values());
+}
+
+/// Returns all nodes that a report names. A node may occur several times.
     static List<MemberReport> membersOf(NodeReport report) {
         return Stream.concat(
                         report.getGroupsList().stream()

@@ -21,7 +21,7 @@ public final class WatchStreams {
     /// @throws IOException if the cluster refuses the call
     public static WatchersView of(Nodes nodes) throws IOException {
         List<Nodes.Answer<WatchersResponse>> answers =
-                nodes.askAll(nodes.endpoints(), (_, stub) -> pages(stub));
+                nodes.askAll(nodes.routes(), (_, stub) -> pages(stub));
         Nodes.requireAccepted(answers);
         Map<String, WatchersResponse> byNode = new TreeMap<>();
         for (Nodes.Answer<WatchersResponse> answer : answers) {

@@ -40,10 +40,12 @@ final class CatalogRebuildCommand extends AdminCommand {
         if (keep != node.isEmpty()) {
             throw misused("exactly one of --from-node and --keep is needed");
         }
-        RebuildCatalogRequest.Builder request =
+        // The conflict is what keeps the nodes in different lives.
+cluster.allowSeveralLives();
+RebuildCatalogRequest.Builder request =
                 RebuildCatalogRequest.newBuilder().setFromNode(node).setKeep(keep);
         RebuildCatalogResponse plan = cluster.admin(admin -> admin.rebuildCatalog(request.build()));
-        plan.getChangesList().forEach((printsJson() ? err() : out())::println);
+        plan.getChangesList().forEach(out()::println);
         confirmation.require("Make these changes?");
         request.setPlan(plan.getPlan());
         say(

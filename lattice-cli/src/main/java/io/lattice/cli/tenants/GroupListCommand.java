@@ -33,6 +33,6 @@ final class GroupListCommand extends AdminCommand {
                     led ? Table.bytes(group.getStoredBytes()) : "-",
                     String.join(",", group.getNodesList()));
         }
-        print(status.toBuilder().clearNodes().build(), table::print);
+        print(status.toBuilder().clearNodes().build(), out -> table.print(out, columns()));
     }
 }

@@ -25,7 +25,8 @@ abstract class MaintenanceCommand extends ClusterCommand {
     @Override
     protected final int run() throws IOException, InterruptedException {
         try (EtcdClient client = new EtcdClient(address(name))) {
-            run(client, name);
+            client.requireOneCluster();
+run(client, name);
         }
         return ExitCode.OK;
     }

@@ -32,6 +32,6 @@ final class NodeListCommand extends AdminCommand {
                     node.getReachable() ? Table.bytes(node.getFreeBytes()) : "-",
                     String.join(",", node.getGroupsList()));
         }
-        print(status.toBuilder().clearGroups().build(), table::print);
+        print(status.toBuilder().clearGroups().build(), out -> table.print(out, columns()));
     }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
         description = "Discard a tenant's history. This cannot be taken back.")
 final class TenantCompactCommand extends MaintenanceCommand {
     @Option(
-            names = "--revision",
+            names = {"--revision", "--rev"},
             paramLabel = "N",
             description = "The oldest revision to keep (default: the current one).")
     private @Nullable Long revision;

@@ -22,6 +22,6 @@ final class TenantListCommand extends AdminCommand {
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         ListTenantsResponse all =
                 cluster.admin(admin -> admin.listTenants(ListTenantsRequest.getDefaultInstance()));
-        print(all, out -> TenantText.list(all.getTenantsList(), out));
+        print(all, out -> TenantText.list(all.getTenantsList(), out, columns()));
     }
 }

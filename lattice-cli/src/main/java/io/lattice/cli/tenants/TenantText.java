@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class TenantText {
     private TenantText() {}
 
-    static void list(List<TenantStatus> tenants, PrintWriter out) {
+    static void list(List<TenantStatus> tenants, PrintWriter out, int columns) {
         Table table =
                 new Table("TENANT", "GROUP", "STATE", "REVISION", "STORED", "QUOTA", "LEASES");
         for (TenantStatus tenant : tenants) {
@@ -33,8 +33,8 @@ final class TenantText {
                     quota(tenant.getDocument().getQuotas()),
                     known ? tenant.getLeases() : "-");
         }
-        table.print(out);
-        tenants.forEach(tenant -> printProblem(tenant, out));
+        table.print(out, columns);
+tenants.forEach(tenant -> printProblem(tenant, out));
     }
 
     private static void printProblem(TenantStatus tenant, PrintWriter out) {
@@ -48,7 +48,7 @@ final class TenantText {
         if (!quotas.hasStoredBytes()) {
             return "default";
         }
-        return quotas.getStoredBytes() == 0 ? "none" : Table.bytes(quotas.getStoredBytes());
+        return quotas.getStoredBytes() == 0 ? "none" : Table.limit(quotas.getStoredBytes());
     }
 
     static String state(TenantStatus tenant) {
@@ -118,7 +118,7 @@ final class TenantText {
                     Durations.format(Duration.ofSeconds(seconds));
             case Long millis when path.endsWith("_ms") ->
                     Durations.format(Duration.ofMillis(millis));
-            case Long bytes when path.contains("bytes") -> Table.bytes(bytes);
+            case Long bytes when path.contains("bytes") -> Table.limit(bytes);
             default -> value.toString().toLowerCase(Locale.ROOT);
         };
     }

@@ -1,5 +1,7 @@
 package io.lattice.cli.terminal;
 
+import io.lattice.cli.client.ClusterPin;
+import io.lattice.cli.client.Transport;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.gateway.wire.HostPort;
 import java.net.URI;
@@ -15,19 +17,22 @@ import picocli.CommandLine.ParameterException;
 /// The methods throw [ParameterException] for a wrong value.
 public final class AddressParser {
     private final CommandSpec spec;
+private final Transport transport;
 
     /// The option that names one of several clusters, or null if the options have etcdctl's names.
     private final @Nullable String side;
 
     /// Creates the parser of `--endpoints`, `--cacert` and etcdctl's other options.
     public AddressParser(CommandSpec spec) {
-        this(spec, null);
+        this(spec, null, Transport.DEFAULT);
     }
 
-    /// Creates the parser for one of a command's clusters.
+    /// Creates a parser whose addresses have certain timeouts and TLS settings.
     ///
-    /// @param side the option with its endpoints, such as `--from`, with which its other options begin
-    public AddressParser(CommandSpec spec, @Nullable String side) {
+    /// @param side the option with the endpoints of one of several clusters, such as `--from`, with which
+///     its other options begin; otherwise null
+    public AddressParser(CommandSpec spec, @Nullable String side, Transport transport) {
+this.transport = transport;
         this.spec = spec;
         this.side = side;
     }
@@ -51,12 +56,12 @@ public final class AddressParser {
                 urls(
                         side == null ? "--endpoints" : side,
                         endpoints,
-                        ca != null || certificate != null ? "https" : "http");
+                        ca != null || certificate != null || transport.wantsTls() ? "https" : "http");
         String name =
                 side == null
                         ? String.join(",", urls.stream().map(URI::getAuthority).toList())
                         : side;
-        return new ClusterAddress(name, urls, ca, certificate, key, login, null);
+        return new ClusterAddress(name, urls, ca, certificate, key, login, null, transport, new ClusterPin());
     }
 
     /// Parses the URLs of an option, and leaves out repetitions.
@@ -87,23 +92,28 @@ public final class AddressParser {
 
     /// Returns the login, or null without a user.
     ///
-    /// @param user the name if there is a password, and `NAME:PASSWORD` otherwise
+    /// @param user the name if there is a password, and otherwise `NAME:PASSWORD`, or a name whose
+///     password is asked for
     public ClusterAddress.@Nullable Login login(@Nullable String user, @Nullable String password) {
         if (user == null) {
             return null;
         }
         if (password != null) {
-            return new ClusterAddress.Login(user, password);
+            return new ClusterAddress.Login.Password(user, password);
         }
         int colon = user.indexOf(':');
-        if (colon < 1) {
+        String typed = colon < 0 && !user.isEmpty() ? Terminals.askPassword(side == null ? "Password: " : "Password for %s: ".formatted(side)) : null;
+if (typed != null) {
+return new ClusterAddress.Login.Password(user, typed);
+}
+if (colon < 1) {
             throw misused(
-                    "%s: found no password; allowed NAME:PASSWORD%s"
+                    "%s: found no password, and no terminal to ask at; allowed NAME:PASSWORD%s"
                             .formatted(
                                     option("user"),
                                     side == null ? ", or NAME with --password" : ""));
         }
-        return new ClusterAddress.Login(user.substring(0, colon), user.substring(colon + 1));
+        return new ClusterAddress.Login.Password(user.substring(0, colon), user.substring(colon + 1));
     }
 
     private void requireReadable(String name, @Nullable Path file) {

@@ -22,9 +22,6 @@ public abstract class ClusterCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--json", description = "Print the result as JSON.")
-    private boolean json;
-
     @Mixin private ClusterConnection connection = new ClusterConnection();
 
     protected ClusterCommand(Map<String, String> environment) {
@@ -50,15 +47,15 @@ public abstract class ClusterCommand implements Callable<Integer> {
 
     /// Prints the result, as JSON or through `text`.
     protected final void print(Message result, Consumer<PrintWriter> text) {
-        if (json) {
-            out().println(JsonText.of(result));
-        } else {
-            text.accept(out());
-        }
-    }
+        OutputFormat.of(spec).print(result, () -> text.accept(out()));
+}
 
-    protected final boolean printsJson() {
-        return json;
+protected final CommandSpec spec() {
+return spec;
+}
+
+protected final boolean printsJson() {
+        return OutputFormat.of(spec).isJson();
     }
 
     /// Returns the width to which the output has to be fitted.

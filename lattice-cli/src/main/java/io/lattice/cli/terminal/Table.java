@@ -1,5 +1,10 @@
 package io.lattice.cli.terminal;
 
+import java.util.TreeMap;
+import java.util.Collection;
+import java.util.stream.IntStream;
+import java.util.Map;
+import java.util.SortedMap;
 import io.lattice.gateway.audit.VisibleText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -18,6 +23,7 @@ public final class Table {
 
     private final List<List<String>> rows = new ArrayList<>();
     private final BitSet numeric = new BitSet();
+private int label;
 
     public Table(String... heads) {
         add((Object[]) heads);
@@ -29,53 +35,64 @@ public final class Table {
         return this;
     }
 
-    public void add(Object... cells) {
+    /// Names the column that says what a row is about, if it is not the first. It is never left out.
+public Table labelledBy(int column) {
+label = column;
+return this;
+}
+
+public void add(Object... cells) {
         rows.add(Arrays.stream(cells).map(cell -> VisibleText.line(String.valueOf(cell))).toList());
     }
 
     public void print(PrintWriter out) {
-        lines(Terminals.UNLIMITED).forEach(out::println);
+        print(out, Terminals.UNLIMITED);
     }
 
-    /// Returns the lines, none of which is wider than a terminal with that many columns.
+    /// Prints the [#lines] for a width.
+public void print(PrintWriter out, int columns) {
+lines(columns).forEach(out::println);
+}
+
+/// Returns the lines, none of which is wider than a terminal with that many columns.
     public List<String> lines(int columns) {
-        List<Integer> widths = widths(columns);
+        SortedMap<Integer, Integer> widths = widths(columns);
         List<String> lines = new ArrayList<>();
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
-            for (int column = 0; column < widths.size(); column++) {
-                String cell = TextWidth.shortened(row.get(column), widths.get(column));
-                String padding = " ".repeat(widths.get(column) - TextWidth.of(cell));
-                line.append(numeric.get(column) ? padding + cell : cell + padding).repeat(' ', GAP);
-            }
-            lines.add(line.toString().stripTrailing());
+            widths.forEach((column, width) -> {
+String cell = TextWidth.shortened(row.get(column), width);
+String padding = " ".repeat(width - TextWidth.of(cell));
+line.append(numeric.get(column) ? padding + cell : cell + padding).repeat(' ', GAP);
+});
+lines.add(line.toString().stripTrailing());
         }
         return lines;
     }
 
-    private List<Integer> widths(int columns) {
-        List<Integer> widths = new ArrayList<>();
-        List<Integer> narrowest = new ArrayList<>();
-        for (int column = 0; column < rows.getFirst().size(); column++) {
-            int width = Math.min(columns, widthOf(column));
-            narrowest.add(Math.min(width, SHORTENED_WIDTH_MIN));
-            if (excess(narrowest, columns) > 0) {
-                break;
-            }
-            widths.add(width);
-        }
-        while (excess(widths, columns) > 0) {
-            int widest = Collections.max(widths);
-            widths.set(widths.indexOf(widest), widest - 1);
-        }
-        return widths;
-    }
+    /// Returns the widths of the columns that fit.
+private SortedMap<Integer, Integer> widths(int columns) {
+SortedMap<Integer, Integer> widths = new TreeMap<>();
+List<Integer> narrowest = new ArrayList<>();
+for (int column : IntStream.concat(IntStream.of(label), IntStream.range(0, rows.getFirst().size())).distinct().toArray()) {
+int width = Math.min(columns, widthOf(column));
+narrowest.add(Math.min(width, SHORTENED_WIDTH_MIN));
+if (excess(narrowest, columns) > 0) {
+break;
+}
+widths.put(column, width);
+}
+while (excess(widths.values(), columns) > 0) {
+widths.merge(Collections.max(widths.entrySet(), Map.Entry.comparingByValue()).getKey(), -1, Integer::sum);
+}
+return widths;
+}
 
-    private int widthOf(int column) {
+private int widthOf(int column) {
         return rows.stream().mapToInt(row -> TextWidth.of(row.get(column))).max().orElse(0);
     }
 
-    private static long excess(List<Integer> widths, int columns) {
+    private static long excess(Collection<Integer> widths, int columns) {
         return widths.stream().mapToLong(width -> width + GAP).sum() - GAP - columns;
     }
 
@@ -84,7 +101,13 @@ public final class Table {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
-    /// Prints a size with a decimal unit.
+    /// Prints a size that somebody has set, with a binary unit if it is a round number of those.
+public static String limit(long bytes) {
+int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
+return unit == 0 || bytes % 1_000_000 == 0 ? bytes(bytes) : "%d %ciB".formatted(bytes >> (10 * unit), "KMGT".charAt(unit - 1));
+}
+
+/// Prints a size with a decimal unit.
     public static String bytes(long bytes) {
         List<String> units = List.of("B", "KB", "MB", "GB", "TB");
         int unit = (int) Math.min(units.size() - 1, Math.log10(Math.max(1, (double) bytes)) / 3);

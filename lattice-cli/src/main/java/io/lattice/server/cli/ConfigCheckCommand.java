@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import java.util.List;
+import java.util.ArrayList;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
@@ -12,7 +14,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// Implements `lattice config check`, which reports whether `start` would accept a configuration.
+/// Implements `lattice config check`, which reports what `start` would refuse, and the settings that contradict
+/// each other.
 @Command(
         name = "check",
         description =
@@ -34,7 +37,8 @@ final class ConfigCheckCommand implements Callable<Integer> {
     public Integer call() {
         try {
             LatticeConfig config = ConfigLoader.load(file, environment, Map.of());
-            PrintWriter out = spec.commandLine().getOut();
+            requireConsistent(config);
+PrintWriter out = spec.commandLine().getOut();
             ConfigLoader.notices(config).forEach(notice -> out.println(file + ": note: " + notice));
             out.printf(
                     "%s: valid: node %s of cluster %s, %s, client port %s%n",
@@ -50,7 +54,18 @@ final class ConfigCheckCommand implements Callable<Integer> {
         }
     }
 
-    private static String voters(LatticeConfig config) {
+    private void requireConsistent(LatticeConfig config) throws ConfigException {
+List<ConfigException.Problem> problems = new ArrayList<>(config.contradictions());
+String unusable = config.backup().s3().credentialsProblem(environment);
+if (unusable != null) {
+problems.add(new ConfigException.Problem(file.toString(), "backup.s3_credentials_path", "no credentials (%s)".formatted(unusable), "a section [default] with aws_access_key_id and aws_secret_access_key"));
+}
+if (!problems.isEmpty()) {
+throw new ConfigException(problems);
+}
+}
+
+private static String voters(LatticeConfig config) {
         return config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR
                         || !config.cluster().join().isEmpty()
                 ? "placed by the manifest"

@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.etcdflags.ClientValues;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.terminal.AddressParser;
 import io.lattice.cp.client.ClientTls;
@@ -59,7 +60,10 @@ final class CpConnection {
     @Option(names = "--key", paramLabel = "FILE", description = "The certificate's key.")
     private @Nullable Path key;
 
-    /// Opens a client for the control plane that the options name.
+    @Option(names = {"--command-timeout", "--dial-timeout"}, paramLabel = "TIME", description = "How long a request to one endpoint may take (default: 5s).")
+private List<String> timeouts = new ArrayList<>();
+
+/// Opens a client for the control plane that the options name.
     ///
     /// @throws ConfigException if the configuration file is invalid
     /// @throws IOException if the certificates cannot be used
@@ -119,6 +123,19 @@ final class CpConnection {
             SwappableTls material = new SwappableTls(TlsMaterial.load(files));
             tls = new ClientTls(material.keyManager(), material.trustManager());
         }
-        return new ControlPlaneClient(urls, tls, prefix, PATIENCE, System::nanoTime);
-    }
+        return new ControlPlaneClient(urls, tls, prefix, patience(), System::nanoTime);
+}
+
+/// A request includes its connection, so the two timeouts add up.
+private Duration patience() {
+Duration sum = Duration.ZERO;
+for (String text : timeouts) {
+Duration time = ClientValues.duration(text);
+if (time == null || !time.isPositive() || time.toDays() > 0) {
+throw misused("--command-timeout: found \"%s\"; allowed a time such as 500ms, 5s or 1m, below 24h".formatted(text));
+}
+sum = sum.plus(time);
+}
+return sum.isZero() ? PATIENCE : sum;
+}
 }

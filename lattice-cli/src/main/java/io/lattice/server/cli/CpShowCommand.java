@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cp.client.ControlPlaneClient;
 import io.lattice.cp.client.Reading;
 import io.lattice.cp.document.ManifestDocuments;
@@ -41,7 +42,7 @@ final class CpShowCommand implements Callable<Integer> {
             Reading reading = client.read();
             return switch (ManifestDocuments.parse(reading.values())) {
                 case ManifestDocuments.Outcome.Good(ManifestDocuments documents) -> {
-                    out.println(documents.file());
+                    OutputFormat.printAlways(spec, documents.file());
                     err.printf(
                             "manifest %s at revision %d%n", documents.digest(), reading.revision());
                     yield Main.DONE;

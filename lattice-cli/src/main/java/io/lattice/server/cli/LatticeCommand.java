@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.terminal.OutputFormat;
+import java.util.Set;
 import io.lattice.cli.backup.commands.BackupCommands;
 import io.lattice.cli.console.ConsoleCommand;
 import io.lattice.cli.inspect.commands.InspectCommands;
@@ -32,7 +34,16 @@ import picocli.CommandLine.TypeConversionException;
             "Under the name etcd the program takes etcd's options: see etcd --help."
         })
 final class LatticeCommand extends ParentCommand {
-    /// Builds the picocli parser for the arguments. If they begin with a client of the cluster, the
+    /// These run until they are stopped or print a text of their own kind, so they have no result for JSON.
+static final Set<String> WITHOUT_RESULT = Set.of("start", "console", "completion", "help");
+
+/// Runs a command, and returns the exit code.
+static int execute(PrintWriter out, PrintWriter err, Map<String, String> environment, NodeRunner runner, String... arguments) {
+CommandLine lattice = commandLine(out, err, environment, runner, arguments);
+return lattice.execute(ArgumentOrder.commandFirst(lattice, List.of(arguments)).toArray(String[]::new));
+}
+
+/// Builds the picocli parser for the arguments. If they begin with a client of the cluster, the
     /// parser has only that subcommand.
     static CommandLine commandLine(
             PrintWriter out,
@@ -44,14 +55,16 @@ final class LatticeCommand extends ParentCommand {
         clients.add(Subcommand.of("console", () -> new ConsoleCommand(environment)));
         clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
-        Optional<Subcommand> client = named(clients, arguments.length == 0 ? "" : arguments[0]);
+        Optional<Subcommand> client = named(clients, ArgumentOrder.firstWord(List.of(arguments)));
         CommandLine lattice = new CommandLine(new LatticeCommand());
         if (client.isPresent()) {
             lattice.addSubcommand(client.get().parser().get());
         } else {
             addAll(lattice, clients, environment, runner);
         }
-        return lattice.registerConverter(Path.class, LatticeCommand::path)
+        addOutputFormats(lattice);
+HelpPages.install(lattice);
+return lattice.registerConverter(Path.class, LatticeCommand::path)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setOut(out)
                 .setErr(err)
@@ -63,16 +76,26 @@ final class LatticeCommand extends ParentCommand {
                                     .isPresent()) {
                         Logging.errorsOnly();
                     }
-                    return new CommandLine.RunLast().execute(parsed);
-                })
+                    Integer helped = CommandLine.executeHelpRequest(parsed);
+CommandLine command = parsed.asCommandLineList().getLast();
+return helped != null ? helped : OutputFormat.of(command.getCommandSpec()).run(command, () -> new CommandLine.RunLast().execute(parsed));
+})
+.setParameterExceptionHandler((mistake, _) -> HelpPages.explain(mistake))
                 .setExecutionExceptionHandler((failure, _, _) -> Main.failed(err, failure));
     }
 
-    private static Optional<Subcommand> named(List<Subcommand> commands, String name) {
+    private static void addOutputFormats(CommandLine command) {
+command.getSubcommands().values().forEach(LatticeCommand::addOutputFormats);
+if (command.getSubcommands().isEmpty() && !WITHOUT_RESULT.contains(command.getCommandName())) {
+OutputFormat.addTo(command);
+}
+}
+
+private static Optional<Subcommand> named(List<Subcommand> commands, String name) {
         return commands.stream().filter(command -> command.name().equals(name)).findFirst();
     }
 
-    /// Adds every subcommand, in the order in which the help lists them.
+    
     private static void addAll(
             CommandLine lattice,
             List<Subcommand> clients,

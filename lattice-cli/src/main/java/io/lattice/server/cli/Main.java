@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.raft.connections.EventLoops;
 import io.lattice.server.config.ConfigException;
@@ -37,8 +39,26 @@ public final class Main {
         PrintWriter out = terminal(System.out);
         PrintWriter err = terminal(System.err);
         NodeRunner runner = new NodeRunner(new NodeStarter(), HostProcess.REAL);
-        System.exit(run(out, err, System.getenv(), runner, arguments));
-    }
+        int status = run(out, err, System.getenv(), runner, arguments);
+out.flush();
+if (hasLostOutput(arguments)) {
+err.println("lattice: the output could not be written; check the free space where it goes");
+status = Math.max(status, FAILED);
+}
+System.exit(status);
+}
+
+/// A node's output is its log. A pipe fails only if its reader, such as `head`, has seen enough.
+private static boolean hasLostOutput(String... arguments) {
+if (!System.out.checkError() || (arguments.length > 0 && List.of("start", EtcdCommand.NAME).contains(arguments[0]))) {
+return false;
+}
+try {
+return !Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().startsWith("pipe:");
+} catch (IOException closed) {
+return true;
+}
+}
 
     /// Returns a writer that escapes control characters, so that keys and names from a cluster or
     /// file cannot control the terminal.
@@ -67,8 +87,7 @@ public final class Main {
         }
         Path file = NodeStart.file(arguments);
         if (file == null) {
-            return LatticeCommand.commandLine(out, err, environment, runner, arguments)
-                    .execute(arguments);
+            return LatticeCommand.execute(out, err, environment, runner, arguments);
         }
         try {
             return NodeStart.run(file, err, environment, runner);

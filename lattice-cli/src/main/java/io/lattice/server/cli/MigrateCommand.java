@@ -1,5 +1,8 @@
 package io.lattice.server.cli;
 
+import java.util.Map;
+import picocli.CommandLine.Mixin;
+import io.lattice.cli.terminal.TransportOptions;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.migrate.Migration;
 import io.lattice.cli.terminal.AddressParser;
@@ -47,7 +50,7 @@ final class MigrateCommand implements Callable<Integer> {
     @Option(names = "--from-key", paramLabel = "FILE", description = KEY)
     private @Nullable Path fromKey;
 
-    @Option(names = "--from-user", paramLabel = "NAME:PASSWORD", description = USER)
+    @Option(names = "--from-user", paramLabel = "NAME[:PASSWORD]", description = USER)
     private @Nullable String fromUser;
 
     @Option(
@@ -67,7 +70,7 @@ final class MigrateCommand implements Callable<Integer> {
     @Option(names = "--to-key", paramLabel = "FILE", description = KEY)
     private @Nullable Path toKey;
 
-    @Option(names = "--to-user", paramLabel = "NAME:PASSWORD", description = USER)
+    @Option(names = "--to-user", paramLabel = "NAME[:PASSWORD]", description = USER)
     private @Nullable String toUser;
 
     @Option(
@@ -81,16 +84,19 @@ final class MigrateCommand implements Callable<Integer> {
                     "Make the new cluster equal to the old one whatever it holds. What others have written there is lost.")
     private boolean overwrite;
 
-    private static final String CA = "The CA of the servers' certificates (default: the system's).";
+    @Mixin private TransportOptions transport = new TransportOptions();
+
+private static final String CA = "The CA of the servers' certificates (default: the system's).";
     private static final String CERTIFICATE = "The client's certificate.";
     private static final String KEY = "The certificate's key.";
     private static final String USER = "If the cluster has users: one that may do everything.";
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        ClusterAddress old = address("--from", from, fromCa, fromCertificate, fromKey, fromUser);
-        ClusterAddress fresh = address("--to", to, toCa, toCertificate, toKey, toUser);
         Logging.errorsOnly();
+ClusterAddress old = address("--from", from, fromCa, fromCertificate, fromKey, fromUser);
+        ClusterAddress fresh = address("--to", to, toCa, toCertificate, toKey, toUser);
+        
         try (Migration migration = new Migration(old, fresh, spec.commandLine().getOut())) {
             migration.run(overwrite, once);
         }
@@ -104,7 +110,7 @@ final class MigrateCommand implements Callable<Integer> {
             @Nullable Path certificate,
             @Nullable Path key,
             @Nullable String user) {
-        AddressParser parser = new AddressParser(spec, name);
+        AddressParser parser = new AddressParser(spec, name, transport.transport(spec.commandLine(), Map.of()));
         return parser.address(endpoints, ca, certificate, key, parser.login(user, null));
     }
 }

@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import picocli.CommandLine.Mixin;
+import io.lattice.cli.terminal.TransportOptions;
 import com.google.common.base.Strings;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.resize.Resize;
@@ -98,13 +100,16 @@ final class ResizeCommand implements Callable<Integer> {
             description = "The password, if --user has none (default: ETCDCTL_PASSWORD).")
     private @Nullable String password;
 
-    ResizeCommand(Map<String, String> environment) {
+    @Mixin private TransportOptions transport = new TransportOptions();
+
+ResizeCommand(Map<String, String> environment) {
         this.environment = environment;
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        AddressParser parser = new AddressParser(spec);
+        Logging.errorsOnly();
+AddressParser parser = new AddressParser(spec, null, transport.transport(spec.commandLine(), Map.of()));
         // A client's certificates do not say whether the members use TLS among themselves.
         List<URI> wanted = parser.urls("--peer-urls", peerUrls, "http");
         ClusterAddress address =
@@ -112,7 +117,7 @@ final class ResizeCommand implements Callable<Integer> {
         check(wanted, address.endpoints());
         PrintWriter out = spec.commandLine().getOut();
         Integer former = formerSize;
-        Logging.errorsOnly();
+        
         try (Resize resize = new Resize(address, wanted, Duration.ofSeconds(timeoutSeconds), out)) {
             if (former == null) {
                 resize.grow();

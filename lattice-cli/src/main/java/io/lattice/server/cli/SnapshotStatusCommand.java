@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.backup.SnapshotSummary;
 import java.io.IOException;
@@ -28,46 +29,31 @@ final class SnapshotStatusCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", description = "The snapshot.")
     private Path path = Path.of("");
 
-    /// The output format of `snapshot status`.
-    enum Format {
-        SIMPLE,
-        JSON
-    }
-
-    @Option(
-            names = {"-w", "--write-out"},
-            paramLabel = "simple|json",
-            defaultValue = "simple",
-            description = "Format of the output (default: ${DEFAULT-VALUE}).")
-    private Format format = Format.SIMPLE;
-
     @Override
     public Integer call() throws IOException {
         SnapshotSummary summary;
         try (SnapshotFile file = SnapshotFile.open(path)) {
             summary = SnapshotSummary.of(file);
         }
-        spec.commandLine()
-                .getOut()
-                .println(
-                        switch (format) {
-                            case SIMPLE ->
+        OutputFormat format = OutputFormat.of(spec);
+if (!format.isJson()) {
+spec.commandLine().getOut().println(
                                     "%x, %d, %d, %s, %s"
                                             .formatted(
                                                     summary.hash(),
                                                     summary.revision(),
                                                     summary.keys(),
                                                     size(summary.bytes()),
-                                                    summary.version());
-                            case JSON ->
+                                                    summary.version()));
+}
+format.printJson(
                                     "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}"
                                             .formatted(
                                                     Integer.toUnsignedLong(summary.hash()),
                                                     summary.revision(),
                                                     summary.keys(),
                                                     summary.bytes(),
-                                                    summary.version());
-                        });
+                                                    summary.version()));
         return Main.DONE;
     }
 

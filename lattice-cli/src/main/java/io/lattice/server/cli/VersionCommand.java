@@ -1,5 +1,8 @@
 package io.lattice.server.cli;
 
+import io.lattice.proto.console.VersionResult;
+import java.util.List;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.server.observability.BuildVersion;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
@@ -21,11 +24,8 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
 
     @Override
     public Integer call() {
-        PrintWriter out = spec.commandLine().getOut();
-        for (String line : getVersion()) {
-            out.println(line);
-        }
-        return Main.DONE;
+        OutputFormat.of(spec).print(VersionResult.newBuilder().setVersion(BuildVersion.lattice()).setCommit(BuildVersion.commit()).setEtcdApi(ETCD_API).setJava(Runtime.version().toString()), () -> List.of(getVersion()).forEach(spec.commandLine().getOut()::println));
+return Main.DONE;
     }
 
     /// Returns the lines that this command and the option `--version` print.

@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.wire.HostPort;
@@ -129,7 +131,29 @@ class CommandLineTest {
         assertThat(err.toString()).contains(file + ":1: a: found", file + ":3: raft.b: found");
     }
 
-    @Test
+    @ParameterizedTest
+@CsvSource(delimiter = '|', quoteCharacter = '"', value = {
+"[backup];to = 'bucket/prod';s3_region = 'eu-west-1' | backup.to",
+"[backup];s3_region = 'eu-west-1' | backup.s3_region",
+"[backup];to = '~/backup' | backup.to",
+"[backup];to = '${BACKUP_URL}' | backup.to",
+"[backup];to = 'saved';retention = '5s' | backup.retention",
+"[backup];to = 's3://bucket';s3_credentials_path = 'empty' | backup.s3_credentials_path",
+"[backup];to = 's3://bucket';s3_endpoint = 'http://localhost';s3_ca_path = 'empty' | backup.s3_ca_path",
+"[auth];jwt_private_key_path = 'empty' | auth.jwt_private_key_path"})
+void checkRefusesAContradictionWithWhichANodeStillStarts(String lines, String key) throws IOException {
+run("init", "--dev", path("c"), "--nodes", "1", "--insecure");
+Files.createFile(directory.resolve("c/n1/empty"));
+Path file = Files.writeString(directory.resolve("c/n1/lattice.toml"), lines.replace(';', '\n'), StandardOpenOption.APPEND);
+
+assertThat(run("config", "check", file.toString())).isEqualTo(MISUSED);
+assertThat(err.toString()).contains(key + ": found");
+
+run("start", "--config", file.toString());
+assertThat(started).hasSize(1);
+}
+
+@Test
     void startWithBadConfigurationStartsNothing() {
         assertThat(run("start", "--config", path("none.toml"))).isEqualTo(MISUSED);
 

@@ -198,8 +198,7 @@ class LoggingTest {
                         false,
                         STDOUT,
                         Duration.ZERO,
-                        new AuditLog(file, false, 1 << 20, 2),
-                        256));
+                        new AuditLog(file, false, 1 << 20, 2), 256, Duration.ZERO));
 
         LoggerFactory.getLogger("lattice.audit").info("{}", keyValue("who", "client"));
 
@@ -227,8 +226,7 @@ class LoggingTest {
                         false,
                         STDOUT,
                         Duration.ZERO,
-                        new AuditLog(file, false, bytesMax, 2),
-                        256));
+                        new AuditLog(file, false, bytesMax, 2), 256, Duration.ZERO));
         AtomicInteger lines = new AtomicInteger();
         Runnable fillOne =
                 () -> {
@@ -277,8 +275,7 @@ class LoggingTest {
                         false,
                         new LogOutputs(List.of("stdout", file.toString()), 1 << 20, 1),
                         Duration.ZERO,
-                        null,
-                        256));
+                        null, 256, Duration.ZERO));
 
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
 
@@ -356,8 +353,7 @@ class LoggingTest {
                         json,
                         STDOUT,
                         Duration.ZERO,
-                        null,
-                        256));
+                        null, 256, Duration.ZERO));
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
         LoggerFactory.getLogger("io.lattice.a.b").debug("own debug");
         LoggerFactory.getLogger("org.library").info("library info");

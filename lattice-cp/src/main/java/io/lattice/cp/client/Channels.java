@@ -29,15 +29,17 @@ public final class Channels {
     /// @param answerBytesMax the maximum size of a response
     public static List<ManagedChannel> to(
             List<URI> endpoints, @Nullable SslContext tls, int answerBytesMax) {
-        List<ManagedChannel> channels = new ArrayList<>();
-        for (URI endpoint : endpoints) {
-            NettyChannelBuilder builder =
+        return endpoints.stream().map(endpoint -> builder(endpoint, tls).maxInboundMessageSize(answerBytesMax).build()).toList();
+}
+
+/// Returns the builder of the channel to one endpoint.
+public static NettyChannelBuilder builder(URI endpoint, @Nullable SslContext tls) {
+NettyChannelBuilder builder =
                     NettyChannelBuilder.forTarget(endpoint.getRawAuthority())
                             .proxyDetector(_ -> null)
                             .disableRetry()
                             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-                            .keepAliveTimeout(PONG_SECONDS, TimeUnit.SECONDS)
-                            .maxInboundMessageSize(answerBytesMax);
+                            .keepAliveTimeout(PONG_SECONDS, TimeUnit.SECONDS);
             if (!"https".equals(endpoint.getScheme())) {
                 builder.usePlaintext();
             } else if (tls != null) {
@@ -46,9 +48,7 @@ public final class Channels {
                 throw new IllegalArgumentException(
                         "endpoint " + endpoint + ": found no certificates; allowed with them only");
             }
-            channels.add(builder.build());
-        }
-        return channels;
+            return builder;
     }
 
     /// Builds the TLS context for connections to the control plane.

@@ -8,7 +8,7 @@ import java.util.Set;
 /// Extracts the identities of a client certificate, which decide which tenants the client may use
 /// and whether it is an administrator. The identities are the common names of its subject, and
 /// those subject alternative names that are DNS names, IP addresses, URIs or email addresses.
-final class ClientIdentities {
+public final class ClientIdentities {
     private static final Set<Integer> KINDS =
             Set.of(
                     SubjectNames.RFC822_NAME,
@@ -19,7 +19,7 @@ final class ClientIdentities {
     private ClientIdentities() {}
 
     /// Returns all identities of a certificate. A part that cannot be parsed contributes none.
-    static Set<String> of(X509Certificate certificate) {
+    public static Set<String> of(X509Certificate certificate) {
         Set<String> identities = new HashSet<>(SubjectNames.common(certificate));
         KINDS.forEach(kind -> identities.addAll(SubjectNames.alternative(certificate, kind)));
         return identities;

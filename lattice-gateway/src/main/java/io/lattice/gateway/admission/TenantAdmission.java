@@ -1,5 +1,6 @@
 package io.lattice.gateway.admission;
 
+import java.util.function.BiConsumer;
 import com.google.protobuf.Any;
 import com.google.protobuf.Duration;
 import com.google.protobuf.MessageLite;
@@ -93,6 +94,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final boolean anonymous;
     private final Administration administration;
     private final MaintenanceCalls maintenance = new MaintenanceCalls();
+private volatile BiConsumer<Tenant, ServerCall<?, ?>> overQuota = (_, _) -> {};
 
     /// Which tenants a connection without TLS may use.
     public enum PlainText {
@@ -127,7 +129,12 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         this.anonymous = anonymous;
     }
 
-    @Override
+    /// Sets the callback for each call that a rate quota refuses. It must not block.
+public void onOverQuota(BiConsumer<Tenant, ServerCall<?, ?>> callback) {
+overQuota = callback;
+}
+
+@Override
     public Attributes transportReady(Attributes transport) {
         Connection connection = new Connection(client(transport), administration);
         Attributes.Builder settled =
@@ -215,7 +222,8 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         if (counts) {
             long waitNanos = meter.admit(0);
             if (waitNanos > 0) {
-                return refuseOverQuota(call, tenant, waitNanos);
+                overQuota.accept(tenant, call);
+return refuseOverQuota(call, tenant, waitNanos);
             }
         }
         boolean countsBytes =

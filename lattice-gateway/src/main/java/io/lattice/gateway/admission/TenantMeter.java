@@ -22,7 +22,8 @@ public final class TenantMeter {
     /// shortest usual TTL is 2 s.
     private static final int KEEPALIVES_PER_LEASE = 2;
 
-    private static final int DIAGNOSES_PER_SECOND = 5;
+    /// A viewer may ask about all nodes through this one.
+private static final int DIAGNOSES_PER_SECOND = 20;
 
     private final @Nullable Bucket requests;
     private final @Nullable Bucket bytes;

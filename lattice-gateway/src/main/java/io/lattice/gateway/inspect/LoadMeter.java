@@ -1,5 +1,6 @@
 package io.lattice.gateway.inspect;
 
+import io.lattice.gateway.admission.Tenant;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -58,7 +59,15 @@ public final class LoadMeter implements ServerInterceptor {
         return new MeteredCall<>(call, this).start(headers, next);
     }
 
-    /// Health checks have no tenant, and a viewer should not see its own polls.
+    /// Counts a call that a rate quota has refused before it reached this interceptor.
+public void countRefusal(Tenant tenant, ServerCall<?, ?> call) {
+LoadTable table = table();
+if (table != null) {
+table.row(MeteredCall.label(call, tenant.name(), "", null)).addRefusal();
+}
+}
+
+/// Health checks have no tenant, and a viewer should not see its own polls.
     private static boolean isCounted(MethodDescriptor<?, ?> method) {
         return !HealthGrpc.SERVICE_NAME.equals(method.getServiceName())
                 && !method.getFullMethodName()

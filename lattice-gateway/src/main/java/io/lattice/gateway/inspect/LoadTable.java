@@ -53,7 +53,13 @@ final class LoadTable {
             row.setErrors(row.getErrors() + 1);
         }
 
-        synchronized void addTime(long nanos) {
+        synchronized void addRefusal() {
+addRequest(0);
+addError();
+row.setRefused(row.getRefused() + 1);
+}
+
+synchronized void addTime(long nanos) {
             row.setTimedCalls(row.getTimedCalls() + 1)
                     .setNanos(row.getNanos() + nanos)
                     .setSlowestNanos(Math.max(row.getSlowestNanos(), nanos));
@@ -61,7 +67,7 @@ final class LoadTable {
 
         private synchronized void add(LoadRowOrBuilder other) {
             row.setCalls(row.getCalls() + other.getCalls())
-                    .setErrors(row.getErrors() + other.getErrors())
+                    .setErrors(row.getErrors() + other.getErrors()).setRefused(row.getRefused() + other.getRefused())
                     .setReceivedBytes(row.getReceivedBytes() + other.getReceivedBytes())
                     .setSentBytes(row.getSentBytes() + other.getSentBytes())
                     .setEvents(row.getEvents() + other.getEvents())
@@ -91,8 +97,7 @@ final class LoadTable {
     /// Adds the rows that a viewer may see to another table.
     void addTo(LoadTable other, Viewer viewer) {
         rows.forEach((label, sums) -> {
-            if (label.tenant().equals(viewer.tenant().name())
-                    || viewer.rank() == Administration.Rank.LISTED) {
+            if (viewer.seesClientsOf(label.tenant())) {
                 other.row(label).add(sums.copy());
             } else if (viewer.isAdministrator()) {
                 other.row(label.onlyTenant()).add(sums.copy());

@@ -72,22 +72,18 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         }
         LoadTable.Sums row =
                 table.row(
-                        new LoadTable.Label(
-                                tenant,
-                                shortened(
-                                        Objects.requireNonNullElse(
-                                                getAttributes().get(ClientName.COMMON), "")),
-                                shortened(user),
-                                ClientAddresses.of(getAttributes()),
-                                String.valueOf(getMethodDescriptor().getBareMethodName()),
-                                prefix));
-        if (requestBytes != NOT_PENDING) {
+                        label(this, tenant, user, prefix));
+if (requestBytes != NOT_PENDING) {
             row.addRequest(requestBytes);
         }
         return row;
     }
 
-    private static String shortened(String name) {
+    static LoadTable.Label label(ServerCall<?, ?> call, String tenant, String user, @Nullable ByteString prefix) {
+return new LoadTable.Label(tenant, shortened(Objects.requireNonNullElse(call.getAttributes().get(ClientName.COMMON), "")), shortened(user), ClientAddresses.of(call.getAttributes()), String.valueOf(call.getMethodDescriptor().getBareMethodName()), prefix);
+}
+
+private static String shortened(String name) {
         return Ascii.truncate(name, NAME_CHARS_MAX, "...");
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.gateway.inspect;
 
+import io.lattice.proto.peer.ViewRequest;
 import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -25,13 +26,13 @@ import io.lattice.proto.inspect.WatchersResponse;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the calls of `Inspect` that describe the node that a client has called: Watchers, Load and
+/// Serves the calls of `Inspect` that describe a single node: Watchers, Load and
 /// Status.
 ///
 /// Only the tenant's group knows its users, and this node need not belong to it. Such a call is
 /// therefore routed like any other, and the group's [#authorization] responds with an empty message
-/// if the caller is root. This interceptor, which stands before the router, then sends this node's
-/// response instead.
+/// if the caller is root. This interceptor, which stands before the router, then sends the response of the
+/// [ViewExchange] instead.
 public final class NodeViews implements ServerInterceptor {
     private static final Set<String> METHODS =
             Set.of(
@@ -39,25 +40,18 @@ public final class NodeViews implements ServerInterceptor {
                     InspectGrpc.getLoadMethod().getFullMethodName(),
                     InspectGrpc.getStatusMethod().getFullMethodName());
 
-    private final TenantAdmission admission;
-    private final LoadMeter load;
-    private final Source node;
+    /// The header with which a client asks about another node than the one that it calls.
+public static final Metadata.Key<String> NODE = Metadata.Key.of("lattice-node", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// Describes the node. The methods run on virtual threads, and may block.
-    public interface Source {
-        WatchersResponse watchers(Tenant tenant, WatchersRequest request)
-                throws InterruptedException;
+private final TenantAdmission admission;
+private final ViewExchange views;
 
-        NodeReport report(Viewer viewer, NodeReportRequest request) throws InterruptedException;
-    }
+public NodeViews(TenantAdmission admission, ViewExchange views) {
+this.admission = admission;
+this.views = views;
+}
 
-    public NodeViews(TenantAdmission admission, LoadMeter load, Source node) {
-        this.admission = admission;
-        this.load = load;
-        this.node = node;
-    }
-
-    /// Returns a group's side of these methods. Its interceptors do all the work.
+/// Returns a group's side of these methods. Its interceptors do all the work.
     public static ServerServiceDefinition authorization() {
         return ServerServiceDefinition.builder(InspectGrpc.SERVICE_NAME)
                 .addMethod(
@@ -81,7 +75,7 @@ public final class NodeViews implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         Authorizing<Q, A> authorizing =
-                new Authorizing<>(call, new Viewer(Tenant.current(), admission.rank()));
+                new Authorizing<>(call, new Viewer(Tenant.current(), admission.rank()), headers.get(NODE));
         return new SimpleForwardingServerCallListener<>(next.startCall(authorizing, headers)) {
             @Override
             public void onMessage(Q message) {
@@ -91,12 +85,13 @@ public final class NodeViews implements ServerInterceptor {
         };
     }
 
-    private Message respond(Viewer viewer, @Nullable Object request) throws InterruptedException {
-        return switch (request) {
-            case WatchersRequest watchers -> node.watchers(viewer.tenant(), watchers);
-            case LoadRequest since -> load.read(viewer, since);
-            case NodeReportRequest status -> node.report(viewer, status);
-            case null, default ->
+    private Message respond(Viewer viewer, @Nullable String node, @Nullable Object request) throws InterruptedException {
+ViewRequest.Builder view = ViewRequest.newBuilder();
+return switch (request) {
+case WatchersRequest watchers -> views.ask(viewer, node, view.setWatchers(watchers)).getWatchers();
+case LoadRequest since -> views.ask(viewer, node, view.setLoad(since)).getLoad();
+case NodeReportRequest status -> views.ask(viewer, node, view.setStatus(status)).getStatus();
+case null, default ->
                     throw new IllegalStateException(
                             "a group has accepted a call without a request");
         };
@@ -105,10 +100,12 @@ public final class NodeViews implements ServerInterceptor {
     /// The call as the group sees it. Only a failure reaches the client.
     private final class Authorizing<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final Viewer viewer;
+private final @Nullable String node;
         private volatile @Nullable Q request;
 
-        Authorizing(ServerCall<Q, A> call, Viewer viewer) {
-            super(call);
+        Authorizing(ServerCall<Q, A> call, Viewer viewer, @Nullable String node) {
+super(call);
+this.node = node;
             this.viewer = viewer;
         }
 
@@ -125,7 +122,7 @@ public final class NodeViews implements ServerInterceptor {
         @Override
         public void close(Status status, Metadata trailers) {
             if (status.isOk()) {
-                Blocking.serve(new Responder<>(delegate()), () -> respond(viewer, request));
+                Blocking.serve(new Responder<>(delegate()), () -> respond(viewer, node, request));
             } else {
                 super.close(status, trailers);
             }

@@ -13,9 +13,9 @@ import io.lattice.proto.v3lockpb.UnlockRequest;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the prefix under which a request counts in the load: its first key up to the third slash, or
-/// else up to the last one.
+/// else up to the last one. In a key without a slash, colons count instead.
 final class RequestPrefixes {
-    private static final int SLASHES_MAX = 3;
+    private static final int LEVELS_MAX = 3;
     private static final int BYTES_MAX = 128;
 
     private RequestPrefixes() {}
@@ -29,23 +29,33 @@ final class RequestPrefixes {
             return before;
         }
         int length = Math.min(key.size(), before == null ? BYTES_MAX : before.size());
-        int end = 0;
-        int slashes = 0;
+        byte separator = separator(key);
+int end = 0;
+        int levels = 0;
         for (int at = 0;
                 at < length
-                        && slashes < SLASHES_MAX
+                        && levels < LEVELS_MAX
                         && (before == null || before.byteAt(at) == key.byteAt(at));
                 at++) {
-            if (key.byteAt(at) == '/') {
+            if (key.byteAt(at) == separator) {
                 end = at + 1;
-                slashes++;
+                levels++;
             }
         }
         // A substring would keep the whole key in memory.
         return ByteString.copyFrom(key.substring(0, end).toByteArray());
     }
 
-    private static @Nullable ByteString keyOf(Object request) {
+    private static byte separator(ByteString key) {
+for (int at = 0; at < Math.min(key.size(), BYTES_MAX); at++) {
+if (key.byteAt(at) == '/') {
+return '/';
+}
+}
+return ':';
+}
+
+private static @Nullable ByteString keyOf(Object request) {
         return switch (request) {
             case RangeRequest range -> range.getKey();
             case PutRequest put -> put.getKey();

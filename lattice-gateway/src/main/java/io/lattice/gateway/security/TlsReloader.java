@@ -76,12 +76,18 @@ public final class TlsReloader implements AutoCloseable {
             throws IOException {
         // Take the digest before loading, so that a change in between is detected.
         String contents = contents(files);
-        U use = maker.make(TlsMaterial.load(files));
-        watched.add(new Watched(port, files, use, contents));
+        TlsMaterial material = TlsMaterial.load(files);
+U use = maker.make(material);
+watched.add(new Watched(port, files, use, material, contents));
         return use;
     }
 
-    /// Starts polling.
+    /// Returns the material that is in use. Any thread may call it once all files are registered.
+public List<TlsMaterial> materials() {
+return watched.stream().map(port -> port.inUse).toList();
+}
+
+/// Starts polling.
     public void start() {
         if (!watched.isEmpty()) {
             long nanos = interval.toNanos();
@@ -123,6 +129,7 @@ public final class TlsReloader implements AutoCloseable {
         private final String port;
         private final TlsFiles files;
         private final Use use;
+private volatile TlsMaterial inUse;
 
         /// The digest of the contents that were last accepted or reported as invalid.
         private String settled;
@@ -130,7 +137,8 @@ public final class TlsReloader implements AutoCloseable {
         /// The digest of the contents that the last poll found invalid.
         private String suspect = "";
 
-        Watched(String port, TlsFiles files, Use use, String contents) {
+        Watched(String port, TlsFiles files, Use use, TlsMaterial material, String contents) {
+this.inUse = material;
             this.port = port;
             this.files = files;
             this.use = use;
@@ -146,6 +154,7 @@ public final class TlsReloader implements AutoCloseable {
             try {
                 TlsMaterial material = TlsMaterial.load(files);
                 use.swap(material);
+inUse = material;
                 LOG.info(
                         "{}: certificate {} taken up, valid until {}",
                         port,

@@ -106,7 +106,7 @@ final class LoadMeterTest {
     @CsvSource({
         "/registry/pods/default/web, /registry/pods/",
         "a/b/c/d/e, a/b/c/",
-        "/a/b, /a/",
+        "/a/b, /a/", "session:eu:1, session:eu:", "/a/host:80, /a/",
         "flat, ''"
     })
     void aPrefixEndsAtTheThirdSlashOrTheLast(String key, String prefix) {

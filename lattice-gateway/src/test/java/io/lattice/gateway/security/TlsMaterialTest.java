@@ -263,11 +263,11 @@ class TlsMaterialTest {
                                 directory.resolve("old"), Instant.now().minus(Duration.ofDays(700)))
                         .createClient("x");
 
-        assertThat(CommandTls.context(expired.ca(), expired.chain(), expired.key()).isClient())
+        assertThat(CommandTls.context(expired.ca(), expired.chain(), expired.key(), true).isClient())
                 .isTrue();
-        assertThatThrownBy(() -> CommandTls.context(null, expired.chain(), files.key()))
+        assertThatThrownBy(() -> CommandTls.context(null, expired.chain(), files.key(), true))
                 .hasMessageContaining("not the certificate's key");
-        assertThatThrownBy(() -> CommandTls.context(directory.resolve("none"), null, null))
+        assertThatThrownBy(() -> CommandTls.context(directory.resolve("none"), null, null, true))
                 .hasMessageContaining("does not exist");
     }
 

@@ -1,5 +1,7 @@
 package io.lattice.it.recovery;
 
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.cluster.Await;
@@ -70,19 +72,29 @@ final class Host {
 
     /// Repeats commands until their output has some words, and returns that output.
     String until(String script, String words) {
+return until(script, words, output -> output.contains(words));
+}
+
+private String until(String script, String words, Predicate<String> expected) {
         String[] output = {""};
         Await.until(
                 "'%s' prints '%s'".formatted(script, words),
                 Duration.ofSeconds(90),
                 () -> {
                     output[0] = attempt(script).out();
-                    return output[0].contains(words);
+                    return expected.test(output[0]);
                 },
                 () -> output[0]);
         return output[0];
     }
 
-    /// Runs commands of which the last one keeps running, and waits until that prints some words.
+    /// Repeats a script with `lattice status` until it finds nothing. The elections of a recovery may leave a warning.
+String untilHealthy(String script) {
+Pattern finding = Pattern.compile("(?m)^(PROBLEM: |Warning: (?!In the last))");
+return until(script, "a healthy status", output -> output.contains("The cluster ") && !finding.matcher(output).find());
+}
+
+/// Runs commands of which the last one keeps running, and waits until that prints some words.
     ServerProcess keepRunning(String script, String words) {
         int last = script.lastIndexOf('\n') + 1;
         run(script.substring(0, last));

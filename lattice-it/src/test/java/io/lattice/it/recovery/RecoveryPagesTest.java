@@ -56,7 +56,6 @@ class RecoveryPagesTest {
     private static final String UNDO = "undo.md#Undo a mistake";
     private static final String BEFORE_UPGRADE = "upgrade.md#Before you begin";
 
-    private static final String HEALTHY = "The cluster is healthy";
     private static final String FOLLOWING = "is at revision";
     private static final String PROD = "bucket/prod";
     private static final String SECOND = "bucket/second";
@@ -119,7 +118,7 @@ class RecoveryPagesTest {
         spare.run(steps.next("--single-group"));
         spare.run(steps.next("[cluster]"));
         ServerProcess copy = spare.keepRunning(steps.next("lattice start"), Host.READY);
-        assertThat(spare.run(steps.next("lattice status"))).contains(HEALTHY, "/last");
+        assertThat(spare.untilHealthy(steps.next("lattice status"))).contains("/last");
         site.check(spare);
         spare.run(site.shop.as("etcdctl put /last drill"));
         spare.run("lattice tenant suspend acme; lattice tenant erase acme --yes");
@@ -194,7 +193,7 @@ class RecoveryPagesTest {
     void preparingAnUpgradeSavesEveryTenant() {
         Manual.Section steps = manual.open(BEFORE_UPGRADE);
         assertThat(first.run(steps.next("backup now"))).contains("acme", "shop", "_catalog");
-        first.until(steps.next("lattice status"), HEALTHY);
+        first.untilHealthy(steps.next("lattice status"));
         String saved = site.acme.lastValue();
         String time = nextSecond();
         checkStandbyFollows();
@@ -241,7 +240,7 @@ class RecoveryPagesTest {
             host.run(steps.next("mv"));
             host.run(steps.next("install"));
             host.run(steps.next(Host.START));
-            host.until(shell + manual.open(VERIFY_DISK).next("lattice status"), HEALTHY);
+            host.untilHealthy(shell + manual.open(VERIFY_DISK).next("lattice status"));
         }
         site.check(first);
         checkStandbyFollows();
@@ -435,14 +434,14 @@ class RecoveryPagesTest {
         assertThat(first.run(steps.next("endpoint health"))).contains("/last");
         first.run(steps.next("--take-over"));
 
-        first.until("lattice status", HEALTHY);
+        first.untilHealthy("lattice status");
         assertThat(first.refused(site.acme.as("etcdctl get /last"))).contains("PermissionDenied");
         closeSite();
     }
 
     private void verify() {
         Manual.Section steps = manual.open(VERIFY);
-        first.until(steps.next("lattice status"), HEALTHY);
+        first.untilHealthy(steps.next("lattice status"));
         first.run(steps.next("backup now"));
         site.check(first);
     }

@@ -125,7 +125,13 @@ public final class GroupHealth {
         return target.isEmpty() ? null : target;
     }
 
-    /// Returns whether another member responds to this one.
+    /// Returns the current duration of an fsync on this node, or -1 if its disk is idle.
+public long fsyncMs() {
+GroupPicture group = picture;
+return group == null ? -1 : group.fsyncMs();
+}
+
+/// Returns whether another member responds to this one.
     public boolean reaches(String raftId) {
         GroupPicture group = picture;
         return group == null || group.self().reaches(raftId);

@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
 /// Defines the keys of the sections `backup` and `encryption`, and reads their values.
 final class BackupKeys {
 
-    private static final ConfigKey<Location> TO =
+    static final ConfigKey<Location> TO =
             ConfigKey.optional(
                     "backup.to",
                     ValueType.string(Location.ALLOWED, Location::parse, Objects::nonNull));
 
-    private static final ConfigKey<Duration> INTERVAL =
+    static final ConfigKey<Duration> INTERVAL =
             ConfigKey.withDefault(
                     "backup.interval", duration(Duration.ofDays(1)), Duration.ofSeconds(10));
 
-    private static final ConfigKey<Duration> RETENTION =
+    static final ConfigKey<Duration> RETENTION =
             ConfigKey.withDefault(
                     "backup.retention",
                     duration(Duration.ofDays(3_650)),
@@ -39,7 +39,7 @@ final class BackupKeys {
             ConfigKey.withDefault(
                     "backup.hold_max", duration(Duration.ofDays(30)), Duration.ofHours(1));
 
-    private static final ConfigKey<URI> S3_ENDPOINT =
+    static final ConfigKey<URI> S3_ENDPOINT =
             ConfigKey.optional(
                     "backup.s3_endpoint",
                     ValueType.string(
@@ -57,13 +57,13 @@ final class BackupKeys {
     private static final ConfigKey<Boolean> S3_PATH_STYLE =
             ConfigKey.optional("backup.s3_path_style", ValueType.bool());
 
-    private static final ConfigKey<Path> S3_CA =
+    static final ConfigKey<Path> S3_CA =
             ConfigKey.optional("backup.s3_ca_path", ValueType.path());
 
-    private static final ConfigKey<Path> S3_CREDENTIALS =
+    static final ConfigKey<Path> S3_CREDENTIALS =
             ConfigKey.optional("backup.s3_credentials_path", ValueType.path());
 
-    private static final ConfigKey<Boolean> S3_INSTANCE_CREDENTIALS =
+    static final ConfigKey<Boolean> S3_INSTANCE_CREDENTIALS =
             ConfigKey.withDefault("backup.s3_instance_credentials", ValueType.bool(), false);
 
     private static final ConfigKey<String> S3_SSE =

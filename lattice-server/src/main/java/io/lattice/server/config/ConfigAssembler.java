@@ -1,5 +1,6 @@
 package io.lattice.server.config;
 
+import java.time.Duration;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
 import io.lattice.gateway.security.SignMethod;
@@ -84,7 +85,7 @@ final class ConfigAssembler {
                                 settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_FILES)),
                         settings.getOrDefault(ConfigKeys.TELEMETRY_SLOW_REQUEST),
                         auditLog(),
-                        settings.getOrDefault(PlacementKeys.TENANT_SERIES));
+                        settings.getOrDefault(PlacementKeys.TENANT_SERIES), Duration.ofDays(settings.getOrDefault(ConfigKeys.TELEMETRY_CERTIFICATE_DAYS)));
         Tuning tuning = tuning();
 
         for (ConfigRules.Violation violation :
@@ -99,7 +100,7 @@ final class ConfigAssembler {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return new LatticeConfig(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning);
+        return new LatticeConfig(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning, Contradictions.of(settings));
     }
 
     private ControlPlane controlPlane(GrpcListener grpc) {

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// section.
 ///
 /// The constructor throws an [IllegalArgumentException] that names all violated rules.
+///
+/// @param contradictions the settings that do not mean what they say, but do not prevent a start
 public record LatticeConfig(
         ControlPlane controlPlane,
         Cluster cluster,
@@ -32,7 +34,7 @@ public record LatticeConfig(
         Storage storage,
         Tenants tenants,
         Telemetry telemetry,
-        Tuning tuning) {
+        Tuning tuning, List<ConfigException.Problem> contradictions) {
     /// The minimum value of `raft.snapshot_threshold_entries`.
     public static final int SNAPSHOT_ENTRIES_MIN = 100;
 
@@ -43,6 +45,7 @@ public record LatticeConfig(
     public static final int TXN_OPS_MAX = 100_000;
 
     public LatticeConfig {
+contradictions = List.copyOf(contradictions);
         List<ConfigRules.Violation> violations =
                 ConfigRules.check(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning);
         if (!violations.isEmpty()) {
@@ -87,7 +90,7 @@ public record LatticeConfig(
                         cluster.tls(),
                         cluster.callerTls(),
                         cluster.plainPort());
-        return new LatticeConfig(controlPlane, renamed, grpc, storage, tenants, telemetry, tuning);
+        return new LatticeConfig(controlPlane, renamed, grpc, storage, tenants, telemetry, tuning, contradictions);
     }
 
     /// Returns the `durability` section.
@@ -396,6 +399,7 @@ public record LatticeConfig(
     /// @param slowRequest calls that take at least this long are logged; zero disables this
     /// @param auditLog the audit log settings; null if there is no audit log
     /// @param tenantsMax the number of tenants that have metrics of their own
+/// @param certificateWarning how long before its end a certificate is reported
     public record Telemetry(
             boolean enabled,
             @Nullable HostPort metricsBind,
@@ -405,7 +409,7 @@ public record LatticeConfig(
             LogOutputs logOutputs,
             Duration slowRequest,
             @Nullable AuditLog auditLog,
-            int tenantsMax) {
+            int tenantsMax, Duration certificateWarning) {
         public Telemetry {
             if (metricsBind != null) {
                 ConfigKeys.TELEMETRY_METRICS_BIND.require(metricsBind);

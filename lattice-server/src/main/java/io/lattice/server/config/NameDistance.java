@@ -3,12 +3,12 @@ package io.lattice.server.config;
 import java.util.stream.IntStream;
 
 /// Computes the edit distance between two names, to suggest the nearest valid name for a mistyped
-/// configuration key.
-final class NameDistance {
+/// configuration key or option.
+public final class NameDistance {
     private NameDistance() {}
 
     /// Returns the Levenshtein distance: how many characters must be inserted, deleted or replaced.
-    static int between(String a, String b) {
+    public static int between(String a, String b) {
         int[] previous = IntStream.rangeClosed(0, b.length()).toArray();
         for (int i = 1; i <= a.length(); i++) {
             int[] current = new int[b.length() + 1];

@@ -1,5 +1,6 @@
 package io.lattice.server.config;
 
+import java.util.Objects;
 import io.lattice.server.config.ConfigException.Problem;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -119,7 +120,12 @@ final class Settings {
         located.add(new Located(place, new Problem(place.toString(), key, found, allowed)));
     }
 
-    boolean isBroken(ConfigKey<?> key) {
+    /// Describes a key that is set as a problem, without reporting it.
+Problem problem(ConfigKey<?> key, String allowed) {
+return new Problem(place(key).toString(), key.name(), render(Objects.requireNonNull(raw.get(key.name())).toml()), allowed);
+}
+
+boolean isBroken(ConfigKey<?> key) {
         return broken.contains(key.name());
     }
 

@@ -1,5 +1,8 @@
 package io.lattice.server.node;
 
+import io.grpc.ServerInterceptors;
+import io.lattice.gateway.inspect.ViewExchange;
+import io.lattice.gateway.inspect.LifeHeader;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
@@ -44,6 +47,7 @@ final class ClientApi {
     private final @Nullable AuditLog audit;
     private final CallLimits limits;
     private final LoadMeter load;
+private final ViewExchange exchange;
 
     ClientApi(
             NodeContext node, HostedGroups groups, NodeTelemetry telemetry, @Nullable PortTls tls) {
@@ -78,6 +82,8 @@ final class ClientApi {
                                 admission::isMaintenance);
         this.limits = new CallLimits(admission, tenants, node.pools(), node.reads().memory());
         this.load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
+admission.onOverQuota(load::countRefusal);
+this.exchange = new ViewExchange(telemetry.reports(), load, tenants, node.access().adminParts().groups());
     }
 
     /// Returns the interceptors of all services, in calling order.
@@ -90,19 +96,20 @@ final class ClientApi {
     /// Returns the filters of all connections, in calling order.
     List<ServerTransportFilter> filters() {
         return audit == null
-                ? List.of(admission, new ClientName())
-                : List.of(audit, admission, new ClientName());
+                ? List.of(admission, new ClientName(), telemetry.clientCertificates())
+                : List.of(audit, admission, new ClientName(), telemetry.clientCertificates());
     }
 
     private Stream<ServerServiceDefinition> services() {
-        NodeViews views = new NodeViews(admission, load, telemetry.reports());
+        NodeViews views = new NodeViews(admission, exchange);
+LifeHeader life = new LifeHeader(node.access().adminParts().groups().life());
         ServerNameUrls urls = new ServerNameUrls(node.tenants());
         return Stream.concat(
                 EtcdServices.API.stream()
                         .map(router::route)
                         .map(ServiceMethods.intercepting(InspectGrpc.SERVICE_NAME, views))
                         .map(ServiceMethods.intercepting(ClusterGrpc.SERVICE_NAME, urls)),
-                Stream.of(health.getHealthService().bindService()));
+                Stream.of(ServerInterceptors.intercept(health.getHealthService(), life)));
     }
 
     /// Serves clients on bound sockets. Called once.
@@ -118,7 +125,8 @@ final class ClientApi {
                         "the check of the clients' access",
                         NodeContext.ACCESS_POLL_PAUSE,
                         limits::endDenied);
-        return ClientPort.start(
+        node.access().offerViews(exchange);
+return ClientPort.start(
                 new ClientPort.Listeners(sockets, tls, config.grpc().rules()),
                 ClientPortMapping.limits(config, checks, files, groups.all().size()),
                 services().map(checks::check).toList(),

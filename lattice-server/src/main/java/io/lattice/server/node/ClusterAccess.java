@@ -1,5 +1,9 @@
 package io.lattice.server.node;
 
+import io.grpc.Status;
+import io.lattice.proto.peer.ViewRequest;
+import io.lattice.gateway.inspect.ViewExchange;
+import io.lattice.proto.peer.ViewReply;
 import io.grpc.Deadline;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Admitted;
@@ -89,6 +93,9 @@ final class ClusterAccess implements AutoCloseable {
     /// The groups of this node. There are none until [#offer].
     private volatile @Nullable HostedGroups groups;
 
+/// Null until the node serves clients.
+private volatile @Nullable ViewExchange views;
+
     /// Creates the parts, without opening a connection or starting a thread.
     ///
     /// @throws IOException if a file in the data directory is damaged
@@ -167,13 +174,27 @@ final class ClusterAccess implements AutoCloseable {
         followed.addTo(service);
         service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());
         service.handle(GroupsGrpc.getRecallMethod(), this::greet);
+service.handle(GroupsGrpc.getViewMethod(), (request, _) -> view(request));
         service.handle(
                 GroupsGrpc.getGreetMethod(),
                 (request, deadline) ->
                         greet(request.toBuilder().clearRemembered().build(), deadline));
     }
 
-    /// Waits until the cluster has added this node, if the node is outside the first group of a cluster
+    /// Lets other nodes describe this one to their clients.
+void offerViews(ViewExchange offered) {
+views = offered;
+}
+
+private ViewReply view(ViewRequest request) throws InterruptedException {
+ViewExchange offered = views;
+if (offered == null) {
+throw Status.UNAVAILABLE.withDescription("lattice: the node is starting").asRuntimeException();
+}
+return offered.serve(request);
+}
+
+/// Waits until the cluster has added this node, if the node is outside the first group of a cluster
     /// without a control plane.
     void awaitListed() throws InterruptedException {
         LatticeConfig.Cluster cluster = config.cluster();

@@ -1,5 +1,6 @@
 package io.lattice.server.node;
 
+import io.lattice.gateway.inspect.ViewExchange;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.lattice.cp.document.ManifestDocuments;
@@ -53,7 +54,7 @@ import org.slf4j.LoggerFactory;
 
 /// Describes this node for `lattice status`, `lattice top` and the console. It probes the other nodes
 /// when it is asked, so the report is current also without telemetry. The methods block. Thread-safe.
-final class NodeReports implements NodeViews.Source {
+final class NodeReports implements ViewExchange.Source {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReports.class);
 
     /// How long a report waits for other nodes.
@@ -72,13 +73,15 @@ final class NodeReports implements NodeViews.Source {
     private final ClusterAccess access;
     private final AdminParts parts;
     private final NodeObserver observer;
+private final VitalsMeter vitals;
 
     NodeReports(
             LatticeConfig config,
             HostedGroups groups,
             Manifests manifests,
             ClusterAccess access,
-            NodeObserver observer) {
+            NodeObserver observer, VitalsMeter vitals) {
+this.vitals = vitals;
         this.config = config;
         this.groups = groups;
         this.manifests = manifests;
@@ -121,7 +124,8 @@ final class NodeReports implements NodeViews.Source {
                         .map(Probe::start)
                         .toList();
         addTenants(report, viewer);
-        if (config.admin().allowedLevel() < FeatureLevel.own()) {
+report.setVitals(vitals.report(viewer, probes.stream().map(probe -> probe.group().raft()).toList()));
+if (config.admin().allowedLevel() < FeatureLevel.own()) {
             report.setHeldLevel(config.admin().allowedLevel());
         }
         if (manifests instanceof OwnManifests own) {
@@ -284,7 +288,8 @@ final class NodeReports implements NodeViews.Source {
                                             sickness.getCause().name().toLowerCase(Locale.ROOT))
                                     .setSickness(GroupHealth.describe(sickness)));
             Long lag = raft.metrics().lagEntries(member.raftId());
-            if (lag != null) {
+            // A member that has acknowledged nothing to this leader seems to lack the whole log.
+if (lag != null && !(lag > raft.view().appliedIndex() && !listed.getSickness().isEmpty())) {
                 listed.setLagEntries(lag);
             }
         }
@@ -328,7 +333,7 @@ final class NodeReports implements NodeViews.Source {
     /// Returns whether a tenant must be among the listed ones, so that the verdict can consider it.
     private static boolean needsWatching(TenantReport tenant) {
         TenantBackup.State backup = tenant.getBackup().getState();
-        return tenant.getAlarmsCount() > 0
+        return tenant.getAlarmsCount() > 0 || tenant.hasGapSeconds() || (tenant.getQuotaBytes() > 0 && 2 * tenant.getStoredBytes() > tenant.getQuotaBytes()) || tenant.getBackup().getLagSeconds() > tenant.getBackup().getIntervalSeconds() || backup == TenantBackup.State.NO_BASE
                 || backup == TenantBackup.State.FAILING
                 || backup == TenantBackup.State.ARRIVING;
     }
@@ -359,7 +364,11 @@ final class NodeReports implements NodeViews.Source {
                                 .count(KeyRange.all(keyspace), report.getRevision()));
             }
         }
-        switch (BackupStates.of(hosted, config.backup(), parts.backups().imports())) {
+        long gapSecond = hosted.state().backup().getGapSecond();
+if (gapSecond > 0) {
+report.setGapSeconds(Instant.now().getEpochSecond() - gapSecond);
+}
+switch (BackupStates.of(hosted, config.backup(), parts.backups().imports())) {
             case BackupState.On on ->
                     report.getBackupBuilder()
                             .setState(on.backup().getState())

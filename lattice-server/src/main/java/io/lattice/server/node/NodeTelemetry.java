@@ -1,5 +1,9 @@
 package io.lattice.server.node;
 
+import io.lattice.gateway.security.TlsReloader;
+import io.lattice.server.vitals.Disks;
+import io.lattice.server.vitals.CertificateDates;
+import io.grpc.ServerTransportFilter;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.RequestIds;
 import io.lattice.gateway.http.EtcdServices;
@@ -35,9 +39,10 @@ final class NodeTelemetry implements AutoCloseable {
     private final PendingJoins joins;
     private final NodeStatus status;
     private final HealthEndpoints endpoints;
+private final Instruments instruments;
     private volatile @Nullable Telemetry ports;
 
-    NodeTelemetry(NodeContext node, Manifests manifests, HostedGroups groups) {
+    NodeTelemetry(NodeContext node, Manifests manifests, HostedGroups groups, TlsReloader certificates) {
         this.config = node.config();
         this.groups = groups;
         this.calls =
@@ -53,10 +58,13 @@ final class NodeTelemetry implements AutoCloseable {
                         node.access().adminParts().backups().imports(),
                         BuildVersion.lattice(),
                         MaintenanceService.ETCD_VERSION);
-        this.reports = new NodeReports(config, groups, manifests, node.access(), observer);
         this.joins = new PendingJoins(groups, node.access());
         this.status = new NodeStatus(groups, node.tenants(), node.manifests(), joins);
         this.endpoints = new HealthEndpoints(status);
+this.instruments = new Instruments(calls, () -> durations(RaftMetrics::syncs), () -> durations(RaftMetrics::applies), routing, observer::links, endpoints.checks(), new Disks(config.paths().dataDir(), config.paths().walDir()), new CertificateDates(certificates::materials));
+VitalsMeter vitals = new VitalsMeter(node, groups, instruments);
+this.reports = new NodeReports(config, groups, manifests, node.access(), observer, vitals);
+node.threads().repeat("the poll of the node's vitals", VitalsMeter.POLL_PAUSE, vitals::poll);
     }
 
     /// Starts observing the node and opens the telemetry ports, unless telemetry is disabled.
@@ -71,14 +79,8 @@ final class NodeTelemetry implements AutoCloseable {
                 Telemetry.serve(
                         TelemetryMapping.ports(config.telemetry(), clientTls),
                         observer::poll,
-                        new Instruments(
-                                calls,
-                                () -> durations(RaftMetrics::syncs),
-                                () -> durations(RaftMetrics::applies),
-                                routing,
-                                observer::links,
-                                endpoints.checks()),
-                        RaftMetrics::ratis,
+                        instruments,
+RaftMetrics::ratis,
                         endpoints);
     }
 
@@ -113,7 +115,11 @@ final class NodeTelemetry implements AutoCloseable {
         return observer;
     }
 
-    NodeReports reports() {
+    ServerTransportFilter clientCertificates() {
+return instruments.certificates().filter();
+}
+
+NodeReports reports() {
         return reports;
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.server.observability;
 
+import java.util.function.Predicate;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -215,11 +216,20 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
     /// Returns the totals over all methods of the etcd API.
     public Totals totals() {
-        long requests = 0;
-        long errors = 0;
-        for (Method method : all()) {
-            if (method.isEtcd()) {
-                requests += method.started.sum();
+return totals(Method::isEtcd);
+}
+
+/// Returns the numbers of puts, with the bytes of all methods.
+public Totals puts() {
+return totals(method -> method.name.equals("Put"));
+}
+
+private Totals totals(Predicate<Method> counted) {
+long requests = 0;
+long errors = 0;
+for (Method method : all()) {
+if (counted.test(method)) {
+requests += method.started.sum();
                 for (Status.Code code : CODES) {
                     if (code != Status.Code.OK && code != Status.Code.CANCELLED) {
                         errors += method.handled[code.value()].sum();

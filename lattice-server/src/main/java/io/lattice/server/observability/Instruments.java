@@ -1,5 +1,7 @@
 package io.lattice.server.observability;
 
+import io.lattice.server.vitals.Disks;
+import io.lattice.server.vitals.CertificateDates;
 import io.lattice.gateway.health.HealthChecks;
 import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.raft.metrics.DurationHistogram;
@@ -19,4 +21,4 @@ public record Instruments(
         Supplier<List<DurationHistogram>> applies,
         RoutingCounts routing,
         Supplier<List<Peer>> peers,
-        HealthChecks health) {}
+        HealthChecks health, Disks disks, CertificateDates certificates) {}

@@ -1,5 +1,6 @@
 package io.lattice.server.config;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -435,7 +436,7 @@ class ConfigLoaderTest extends ConfigFixture {
                                         valid.backup()),
                                 valid.tenants(),
                                 valid.telemetry(),
-                                valid.tuning()))
+                                valid.tuning(), List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("durability.quorum_size: found 7");
     }

@@ -1,5 +1,8 @@
 package io.lattice.server.observability;
 
+import java.nio.file.Path;
+import io.lattice.server.vitals.Disks;
+import io.lattice.server.vitals.CertificateDates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -69,7 +72,7 @@ class TelemetryPortTest {
                                                                 DurationHistogram.ofPeers().read()),
                                                         true,
                                                         0)),
-                                health.checks()),
+                                health.checks(), new Disks(Path.of("."), Path.of(".")), new CertificateDates(List::of)),
                         () ->
                                 List.of(
                                         new LibraryMetrics("log_appender", "", ratis),
@@ -298,7 +301,7 @@ class TelemetryPortTest {
                                         List::of,
                                         new RoutingCounts(),
                                         List::of,
-                                        health.checks()),
+                                        health.checks(), new Disks(Path.of("."), Path.of(".")), new CertificateDates(List::of)),
                                 List::of,
                                 health))
                 .isInstanceOf(IOException.class)

@@ -17,7 +17,7 @@ public final class BackupCommands {
         return List.of(
                 new Subcommand("backup", () -> backup(environment)),
                 Subcommand.of("undo", () -> new UndoCommand(environment)),
-                new Subcommand("keyring", EncryptionCommands::keyring),
+                new Subcommand("keyring", () -> EncryptionCommands.keyring(environment)),
                 new Subcommand("encryption", () -> EncryptionCommands.encryption(environment)));
     }
 

@@ -63,7 +63,7 @@ final class BackupFollowCommand implements Callable<Integer> {
     private boolean startOver;
 
     @Option(
-            names = "--yes",
+            names = {"--yes", "-y"},
             description =
                     "With --start-over: give up the standby's data even if it is of another timeline, or newer than the backup.")
     private boolean yes;

@@ -1,5 +1,9 @@
 package io.lattice.cli.backup.commands;
 
+import io.lattice.cli.terminal.OutputFormat;
+import io.lattice.proto.console.TimelineContents;
+import java.io.PrintWriter;
+import io.lattice.proto.console.BackupContents;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.terminal.Table;
@@ -62,31 +66,41 @@ final class BackupListCommand implements Callable<Integer> {
                         "SEGMENTS",
                         "SIZE",
                         "LIFE");
-        List<String> notes = new ArrayList<>();
+        BackupContents.Builder contents = BackupContents.newBuilder();
         try (Archive archive = source.open(environment)) {
             for (TenantArchive saved : Task.map(archive.tenants(tenant), archive::tenant)) {
-                saved.all()
-                        .forEach(timeline ->
-                                add(table, timeline, String.join(",", saved.lives(timeline))));
-                saved.folder().erasures().forEach(erasure -> notes.add(erasure.describe()));
+                for (Timeline timeline : saved.all()) {
+add(table, timeline, String.join(",", saved.lives(timeline)));
+contents.addTimelines(describe(timeline, timeline.spans()).addAllLives(saved.lives(timeline)));
+}
+saved.folder().erasures().forEach(erasure -> contents.addNotes(erasure.describe()));
             }
             Owners owners = archive.owners();
             if (!owners.owner().isEmpty()) {
-                notes.add("life " + owners.owner() + " owns the location");
+                contents.addNotes("life " + owners.owner() + " owns the location");
             }
             owners.contenders()
                     .forEach(life ->
-                            notes.add(
+                            contents.addNotes(
                                     "life "
                                             + life
                                             + " has come back since it was succeeded, so a restore needs --life"));
         }
-        table.print(spec.commandLine().getOut());
-        notes.forEach(spec.commandLine().getOut()::println);
-        return ExitCode.OK;
-    }
+        PrintWriter out = spec.commandLine().getOut();
+OutputFormat.of(spec).print(contents, () -> {
+table.print(out);
+contents.getNotesList().forEach(out::println);
+});
+return ExitCode.OK;
+}
 
-    private static void add(Table table, Timeline timeline, String lives) {
+static TimelineContents.Builder describe(Timeline timeline, List<Timeline.Span> spans) {
+TimelineContents.Builder contents = TimelineContents.newBuilder().setTenant(timeline.id().tenant()).setTimeline(timeline.id().id()).setBases(timeline.bases().size()).setSegments(timeline.segments().size()).setBytes(timeline.bytes(timeline.objects()));
+spans.forEach(span -> contents.addSpansBuilder().setFirstRevision(span.first().revision()).setLastRevision(span.last().revision()).setFirstSecond(span.first().second()).setLastSecond(span.last().second()));
+return contents;
+}
+
+private static void add(Table table, Timeline timeline, String lives) {
         TimelineId id = timeline.id();
         if (timeline.spans().isEmpty()) {
             table.add(

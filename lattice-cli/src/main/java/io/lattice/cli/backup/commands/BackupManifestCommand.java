@@ -1,5 +1,6 @@
 package io.lattice.cli.backup.commands;
 
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.Selection;
 import java.io.IOException;
@@ -42,7 +43,7 @@ final class BackupManifestCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         try (Archive archive =
                 source.open(environment).with(new Selection(life, Set.of(), false))) {
-            spec.commandLine().getOut().println(archive.manifest());
+            OutputFormat.printAlways(spec, archive.manifest());
         }
         return ExitCode.OK;
     }

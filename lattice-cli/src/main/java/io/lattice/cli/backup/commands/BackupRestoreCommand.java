@@ -88,7 +88,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     private boolean allowOlder;
 
     @Option(
-            names = "--revision",
+            names = {"--revision", "--rev"},
             paramLabel = "N",
             description = "The state right after this revision.")
     private @Nullable Long revision;

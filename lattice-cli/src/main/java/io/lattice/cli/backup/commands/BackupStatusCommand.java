@@ -1,5 +1,6 @@
 package io.lattice.cli.backup.commands;
 
+import io.lattice.cli.terminal.OutputFormat;
 import com.google.protobuf.util.JsonFormat;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.ClusterCommand;
@@ -41,13 +42,13 @@ final class BackupStatusCommand extends ClusterCommand {
             status = cluster.backupStatus();
         }
         List<String> problems = problems(status);
-        if (printsJson()) {
-            // Unlike the other commands, this one prints camel-case names and default values.
-            out().println(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
-        } else {
-            printTable(status, out());
-        }
-        for (TenantBackup tenant : status.getTenantsList()) {
+        if (spec().commandLine().getParseResult().matchedOptionValue("--json", false)) {
+// This spelling was released with camel-case names.
+OutputFormat.of(spec()).printJson(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
+} else {
+print(status, out -> printTable(status, out));
+}
+for (TenantBackup tenant : status.getTenantsList()) {
             if (TimeMarks.isFuture(tenant.getChangedSecond(), status.getSecond())) {
                 err().printf(
                                 "lattice: warning: tenant %s: a leader's clock said %s. Until then, newer points can be restored only by revision%n",

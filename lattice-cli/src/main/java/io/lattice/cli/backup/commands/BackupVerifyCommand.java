@@ -1,5 +1,7 @@
 package io.lattice.cli.backup.commands;
 
+import io.lattice.cli.terminal.OutputFormat;
+import io.lattice.proto.console.BackupContents;
 import com.google.common.collect.Lists;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.Prefetch;
@@ -37,6 +39,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     private static final int LISTED_TENANTS_MAX = 16;
 
     private final Map<String, String> environment;
+private final BackupContents.Builder result = BackupContents.newBuilder();
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -54,7 +57,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        int problems = 0;
+        
         try (Archive archive = source.open(environment)) {
             List<String> present = archive.tenants(tenant);
             List<String> lost =
@@ -62,13 +65,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
                             ? TimelineRoster.lostTenants(archive.store(), present)
                             : List.of();
             if (!lost.isEmpty()) {
-                problems++;
-                spec.commandLine()
-                        .getErr()
-                        .printf(
-                                "lattice: %s. If a folder was deleted on purpose, delete its notes there too%n",
-                                TimelineRoster.describe(lost));
-            }
+                report(TimelineRoster.describe(lost) + ". If a folder was deleted on purpose, delete its notes there too");
+}
             for (List<String> names : Lists.partition(present, LISTED_TENANTS_MAX)) {
                 List<Timeline> timelines = new ArrayList<>();
                 for (TenantArchive saved : Task.map(names, archive::tenant)) {
@@ -76,35 +74,41 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     try {
                         saved.requireOneHistory();
                     } catch (IOException e) {
-                        problems++;
-                        spec.commandLine().getErr().println("lattice: " + e.getMessage());
+                        report(String.valueOf(e.getMessage()));
                     }
                 }
                 try (Prefetch objects = Verification.prefetch(archive.store(), timelines)) {
                     for (Timeline timeline : timelines) {
-                        problems += verify(archive, objects, timeline);
+                        verify(archive, objects, timeline);
                     }
                 }
             }
         }
-        return problems == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
-    }
+        OutputFormat.of(spec).printJson(result.setIntact(result.getProblemsCount() == 0));
+return result.getIntact() ? ExitCode.OK : ExitCode.SOFTWARE;
+}
 
-    private int verify(Archive archive, Prefetch objects, Timeline timeline) throws IOException {
+private void report(String problem) {
+result.addProblems(problem);
+spec.commandLine().getErr().println("lattice: " + problem);
+}
+
+private void verify(Archive archive, Prefetch objects, Timeline timeline) throws IOException {
         PrintWriter err = spec.commandLine().getErr();
         Verification found;
         try (ProgressBar progress = new ProgressBar(err)) {
             found = Verification.of(archive.store(), objects, timeline, progress);
         }
-        found.problems().forEach(problem -> err.println("lattice: " + problem));
-        if (!found.locked().isEmpty()) {
-            found.locked().forEach(problem -> err.println("lattice: " + problem));
+        found.problems().forEach(this::report);
+        result.addTimelines(BackupListCommand.describe(timeline, found.locked().isEmpty() ? found.spans() : List.of()));
+if (!found.locked().isEmpty()) {
+            found.locked().forEach(this::report);
             spec.commandLine()
                     .getOut()
                     .printf(
                             "%s: %d objects, not verified, because a key is missing%n",
                             timeline.id(), timeline.objects().size());
-            return found.problems().size() + found.locked().size();
+            return;
         }
         spec.commandLine()
                 .getOut()
@@ -118,6 +122,6 @@ final class BackupVerifyCommand implements Callable<Integer> {
                                 : String.join(
                                         " and ",
                                         found.spans().stream().map(Object::toString).toList()));
-        return found.problems().size();
+        
     }
 }

@@ -11,27 +11,30 @@ final class EncryptionCommands {
     private EncryptionCommands() {}
 
     /// Returns `lattice keyring`.
-    static CommandLine keyring() {
-        return new CommandLine(new Keyrings()).addSubcommand(new KeyringAddCommand());
-    }
+static CommandLine keyring(Map<String, String> environment) {
+return withRotation(new CommandLine(new Keyrings()).addSubcommand(new KeyringAddCommand()), environment);
+}
 
-    /// Returns `lattice encryption`.
-    static CommandLine encryption(Map<String, String> environment) {
-        return new CommandLine(new Encryption())
-                .addSubcommand(new EncryptionStatusCommand(environment))
+/// Returns `lattice encryption`.
+static CommandLine encryption(Map<String, String> environment) {
+return withRotation(new CommandLine(new Encryption()), environment);
+}
+
+private static CommandLine withRotation(CommandLine parent, Map<String, String> environment) {
+return parent.addSubcommand(new EncryptionStatusCommand(environment))
                 .addSubcommand(new EncryptionUseCommand())
                 .addSubcommand(new EncryptionRetireCommand(environment));
     }
 
     @Command(
             name = "keyring",
-            description = "Commands about the file with the keys of encrypted backups.",
+            description = "Commands that create and rotate the keys of encrypted backups.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class Keyrings extends ParentCommand {}
 
     @Command(
             name = "encryption",
-            description = "Commands that rotate the key of encrypted backups.",
+            description = "Another name for keyring status, use and retire.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class Encryption extends ParentCommand {}
 }

@@ -1,5 +1,7 @@
 package io.lattice.cli.backup.commands;
 
+import io.lattice.cli.terminal.OutputFormat;
+import io.lattice.proto.console.UndoReport;
 import io.lattice.cli.backup.restore.Selection;
 import io.lattice.cli.backup.undo.Deletions;
 import io.lattice.cli.backup.undo.Goal;
@@ -54,13 +56,13 @@ final class UndoCommand implements Callable<Integer> {
     private boolean list;
 
     @Option(
-            names = "--revision",
+            names = {"--revision", "--rev"},
             paramLabel = "N",
             description = "Reverse what this revision did, and keep later changes.")
     private @Nullable Long revision;
 
     @Option(
-            names = "--to",
+            names = {"--to", "--at"},
             paramLabel = "TIME",
             description =
                     "Reverse all changes since this second began: 2026-12-26T14:05:00Z, \"2026-12-26 14:05\", 14:05 or \"10m ago\". Newer keys are deleted.")
@@ -119,7 +121,8 @@ final class UndoCommand implements Callable<Integer> {
         Goal goal = goal();
         try (EtcdClient cluster = new EtcdClient(connection.address(environment, tenant))) {
             if (goal == null) {
-                deletions(cluster).print(spec.commandLine().getOut());
+                Deletions found = deletions(cluster);
+OutputFormat.of(spec).print(found.summary(), () -> found.print(spec.commandLine().getOut()));
                 return ExitCode.OK;
             }
             return undo(cluster, goal);
@@ -163,18 +166,21 @@ final class UndoCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         try (Plan plan = plan(cluster, goal)) {
             if (dryRun) {
-                plan.list(out);
-                plan.summarize(out);
-                return ExitCode.OK;
-            }
-            plan.summarize(out);
-            if (plan.writes() > 0) {
-                confirmation.requireAtTerminal("Write %d key(s)?".formatted(plan.writes()));
-            }
-            try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
+plan.list(out);
+}
+UndoReport.Builder report = UndoReport.newBuilder().setPlan(plan.summarize(out));
+if (dryRun) {
+OutputFormat.of(spec).printJson(report);
+return ExitCode.OK;
+}
+if (plan.writes() > 0) {
+confirmation.requireAtTerminal("Write %d key(s)?".formatted(plan.writes()));
+}
+try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
                 plan.write(progress);
             }
-            return plan.report(out) ? ExitCode.OK : SOME_KEYS_LEFT;
+            OutputFormat.of(spec).printJson(report.setResult(plan.result()));
+return plan.report(out) ? ExitCode.OK : SOME_KEYS_LEFT;
         }
     }
 

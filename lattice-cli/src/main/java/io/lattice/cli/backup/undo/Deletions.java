@@ -1,5 +1,6 @@
 package io.lattice.cli.backup.undo;
 
+import io.lattice.proto.console.LargestDeletions;
 import com.google.protobuf.ByteString;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.client.EtcdClient;
@@ -133,7 +134,15 @@ public final class Deletions {
         }
     }
 
-    /// Prints the deletions, newest first.
+    /// Returns the deletions, newest first.
+public LargestDeletions summary() {
+endRevision();
+LargestDeletions.Builder summary = LargestDeletions.newBuilder().setTenant(tenant).setFirstRevision(first).setLastRevision(last).setRemark(Objects.requireNonNullElse(remark, ""));
+largest.stream().sorted(Comparator.comparingLong(Deletion::revision).reversed()).forEach(one -> summary.addDeletionsBuilder().setRevision(one.revision()).setKeys(one.keys()).setFirstKey(one.firstKey()));
+return summary.build();
+}
+
+/// Prints the [#summary].
     public void print(PrintWriter out) {
         endRevision();
         out.println(
@@ -146,12 +155,9 @@ public final class Deletions {
         if (!largest.isEmpty()) {
             out.printf("%12s %10s  %s%n", "REVISION", "KEYS", "FIRST KEY");
         }
-        largest.stream()
-                .sorted(Comparator.comparingLong(Deletion::revision).reversed())
-                .forEach(one ->
-                        out.printf(
+        summary().getDeletionsList().forEach(one -> out.printf(
                                 "%12d %10d  %s%n",
-                                one.revision(), one.keys(), KeyText.of(one.firstKey())));
+                                one.getRevision(), one.getKeys(), KeyText.of(one.getFirstKey())));
         if (remark != null) {
             out.println("lattice: " + remark);
         }

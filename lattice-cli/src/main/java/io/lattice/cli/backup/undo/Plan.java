@@ -104,8 +104,8 @@ public final class Plan implements AutoCloseable {
         return summary.build();
     }
 
-    /// Prints the [#summary].
-    public void summarize(PrintWriter out) throws IOException, InterruptedException {
+    /// Prints and returns the [#summary].
+public UndoPlanView summarize(PrintWriter out) throws IOException, InterruptedException {
         UndoPlanView summary = summary();
         out.println("lattice: " + title);
         for (UndoPlanView.Part part : summary.getPartsList()) {
@@ -125,6 +125,7 @@ public final class Plan implements AutoCloseable {
         if (!summary.getWarning().isEmpty()) {
             out.println("lattice: warning: " + summary.getWarning());
         }
+return summary;
     }
 
     /// Writes the plan. That is not atomic.

@@ -91,7 +91,7 @@ final class DuCommand extends InspectCommand {
 
     private void print(SpaceView view, PrintWriter out) {
         int columns = columns();
-        Table table = new Table("KEYS", "LIVE", "HISTORY", "CHANGES", "PREFIX").numbers(0, 3);
+        Table table = new Table("KEYS", "LIVE", "HISTORY", "CHANGES", "PREFIX").numbers(0, 3).labelledBy(4);
         view.getPrefixesList()
                 .forEach(row ->
                         add(
@@ -150,7 +150,7 @@ final class DuCommand extends InspectCommand {
                     .forEach(key ->
                             table.add(amount.apply(key.getAmount()), KeyText.of(key.getKey())));
             out.println();
-            table.numbers(0, 0).lines(columns).forEach(out::println);
+            table.numbers(0, 0).labelledBy(1).lines(columns).forEach(out::println);
         }
     }
 }

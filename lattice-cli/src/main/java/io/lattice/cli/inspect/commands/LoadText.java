@@ -27,7 +27,10 @@ final class LoadText {
                                 view.getNodesCount() == 0
                                         ? "no node"
                                         : String.join(", ", view.getNodesList())));
-        view.getMissingList().forEach(missing -> lines.add("Not included: " + missing));
+        if (total.getRefusedPerSecond() > 0) {
+lines.add("A rate quota refuses %s calls/s. They count as errors.".formatted(rate(total.getRefusedPerSecond())));
+}
+view.getMissingList().forEach(missing -> lines.add("Not included: " + missing));
         lines.replaceAll(line -> TextWidth.shortened(VisibleText.line(line), columns));
         lines.add("");
         Table table =

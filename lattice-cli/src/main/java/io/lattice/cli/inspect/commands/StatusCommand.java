@@ -39,15 +39,19 @@ final class StatusCommand extends InspectCommand {
     @Override
     protected int run() throws IOException {
         ClusterView view;
-        try (Nodes nodes = new Nodes(address())) {
+        try (Nodes nodes = Nodes.ofAnyCluster(address())) {
             view = ClusterSurvey.of(nodes);
         }
         print(view, out -> print(view, out));
-        return view.getHealthy() ? ExitCode.OK : ExitCode.SOFTWARE;
-    }
+        return hasProblem(view) ? ExitCode.SOFTWARE : ExitCode.OK;
+}
+
+private static boolean hasProblem(ClusterView view) {
+return view.getFindingsList().stream().anyMatch(Finding::getProblem);
+}
 
     private void print(ClusterView view, PrintWriter out) {
-        if (view.getHealthy()) {
+        if (!hasProblem(view)) {
             out.println(view.getVerdict());
         }
         for (Finding finding :
@@ -74,8 +78,7 @@ final class StatusCommand extends InspectCommand {
 
     private static Table nodes(ClusterView view) {
         Table table =
-                new Table("NODE", "STATE", "ROLES", "LAG", "DISK FREE", "VERSION", "ENDPOINT")
-                        .numbers(3, 4);
+                new Table("NODE", "STATE", "ROLES", "LAG", "DISK FREE", "VERSION", "ENDPOINT", "RTT MS").numbers(3, 4).numbers(7, 7);
         for (NodeView node : view.getNodesList()) {
             table.add(
                     node.getName(),
@@ -88,7 +91,7 @@ final class StatusCommand extends InspectCommand {
                     Table.count(node.getLagEntries()),
                     node.getDiskBytes() == 0 ? "-" : Table.bytes(node.getFreeBytes()),
                     orDash(node.getVersion()),
-                    orDash(node.getEndpoint()));
+                    orDash(node.getEndpoint()), node.hasRoundTripMicros() ? String.format(Locale.ROOT, "%.1f", (double) node.getRoundTripMicros() / 1e3) : "-");
         }
         return table;
     }
@@ -128,7 +131,7 @@ final class StatusCommand extends InspectCommand {
                     tenant.getGroup(),
                     tenant.hasKeys() ? Table.count(tenant.getKeys()) : "-",
                     Table.bytes(tenant.getStoredBytes()),
-                    tenant.getQuotaBytes() == 0 ? "-" : Table.bytes(tenant.getQuotaBytes()),
+                    tenant.getQuotaBytes() == 0 ? "-" : Table.limit(tenant.getQuotaBytes()),
                     tenant.getRevision(),
                     orDash(String.join(",", tenant.getAlarmsList())),
                     tenant.hasBackup()

@@ -1,5 +1,6 @@
 package io.lattice.cli.inspect.commands;
 
+import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.inspect.LoadDimension;
 import io.lattice.cli.inspect.LoadRates;
 import io.lattice.cli.inspect.LoadSampler;
@@ -63,7 +64,10 @@ final class TopCommand extends InspectCommand {
         int measured = Objects.requireNonNullElse(seconds, SECONDS_DEFAULT);
         requireWithin("--seconds", measured, 1, SECONDS_MAX);
         requireWithin("--limit", limit, 1, ROWS_MAX);
-        try (Nodes nodes = new Nodes(address())) {
+        try (EtcdClient cluster = new EtcdClient(address())) {
+cluster.requireOneCluster();
+}
+try (Nodes nodes = new Nodes(address())) {
             LoadSampler sampler = new LoadSampler(nodes);
             LoadSampler.Sample first = sampler.sample(SAMPLE_WAIT);
             if (first.responses().isEmpty()) {

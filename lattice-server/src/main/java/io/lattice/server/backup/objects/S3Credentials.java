@@ -1,5 +1,6 @@
 package io.lattice.server.backup.objects;
 
+import java.util.TreeMap;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,7 +39,9 @@ record S3Credentials(String origin, AwsCredentialsProvider source)
     /// The HTTP client would refuse other characters with a message that quotes the value.
     private static final Pattern FITS_HEADER = Pattern.compile("\\p{Print}*");
 
-    /// Thrown when the source has no credentials. Its message is complete.
+    private static final Pattern QUOTED = Pattern.compile("^([\"'])(.*)\\1$");
+
+/// Thrown when the source has no credentials. Its message is complete.
     static final class UnavailableException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -47,7 +50,17 @@ record S3Credentials(String origin, AwsCredentialsProvider source)
         }
     }
 
-    /// Returns the first source that is configured.
+    /// Returns why a credentials file is unusable, or null if it has keys.
+static @Nullable String problemOf(Path file, @Nullable String profile) {
+try {
+var _ = fromFile(file, profile);
+return null;
+} catch (RuntimeException e) {
+return S3Failures.reason(e);
+}
+}
+
+/// Returns the first source that is configured.
     static S3Credentials select(S3Options options, SdkSettings settings) throws IOException {
         Path file = options.credentials();
         if (file != null) {
@@ -104,7 +117,9 @@ record S3Credentials(String origin, AwsCredentialsProvider source)
         if (profile == null) {
             throw new UnavailableException("there is no section [%s]".formatted(name), null);
         }
-        return keys(key -> profile.properties().get(key.toLowerCase(Locale.ROOT)));
+        Map<String, String> properties = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+profile.properties().forEach((key, value) -> properties.put(key, QUOTED.matcher(value).replaceFirst("$2")));
+return keys(properties::get);
     }
 
     private static Map<String, Profile> profiles(Path file) {

@@ -1,5 +1,6 @@
 package io.lattice.server.backup.objects;
 
+import java.util.Map;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -59,4 +60,10 @@ public record S3Options(
             return null;
         }
     }
+
+
+/// Returns why the credentials file is unusable, or null if it has keys or if there is none.
+public @Nullable String credentialsProblem(Map<String, String> environment) {
+return credentials == null ? null : S3Credentials.problemOf(credentials, environment.get("AWS_PROFILE"));
+}
 }
