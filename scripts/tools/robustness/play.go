@@ -123,6 +123,9 @@ func begin(s settings, o origin) (_ subject, err error) {
 	if tenant := l.cluster.Tenant(workload.SweeperTenant); tenant != nil {
 		l.sweeper = newLedger(tenant)
 	}
+	if s.status {
+		return diagnosed{l}, nil
+	}
 	return l, nil
 }
 

@@ -42,12 +42,14 @@ type settings struct {
 	steps []string
 	// older is the program from which the operator upgrades each cluster, or empty.
 	older string
+	// status: the rounds check `lattice status` instead of what clients see.
+	status bool
 	// chosen has the options that ask for the same kind of rounds.
 	chosen string
 }
 
 // shaping are the options that a command has to repeat to play the same rounds.
-var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from"}
+var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from", "status"}
 
 func parse(arguments []string) (settings, error) {
 	var s settings
@@ -74,6 +76,7 @@ func parse(arguments []string) (settings, error) {
 	side := flags.String("kill-side", "", "the side that those kills hit: subject, peer or both; implies --with resizing")
 	steps := flags.String("steps", "", "procedures that the operator chooses from, separated by commas; implies --with operator")
 	flags.StringVar(&s.older, "upgrade-from", "", "bin/lattice of an older release, with which each cluster begins; implies --with operator")
+	flags.BoolVar(&s.status, "status", false, "play each kind of fault in turn, and check that lattice status names it")
 	if err := flags.Parse(arguments); err != nil {
 		return s, err
 	}
@@ -82,6 +85,8 @@ func parse(arguments []string) (settings, error) {
 		return s, fmt.Errorf("unknown argument %q", flags.Arg(0))
 	case *program == "":
 		return s, errors.New("--program is missing")
+	case s.status && (*etcd || *faults == "none" || *with+*without+*abuses+*join+*killAt+*side+*steps+s.older != ""):
+		return s, errors.New("--status needs Lattice and some faults, and excludes all conditions")
 	case s.rounds < 1:
 		return s, fmt.Errorf("--rounds is %d, and has to be 1 or more", s.rounds)
 	case s.patience < time.Second:
@@ -103,6 +108,9 @@ func parse(arguments []string) (settings, error) {
 	}
 	if err := errors.Join(s.setFaults(*faults), s.setResizing(*join, *killAt, *side), s.setAbuses(*abuses), s.setSteps(*steps)); err != nil {
 		return s, err
+	}
+	if s.status {
+		*with, *without, s.nodes = withBackup, "all", max(s.nodes, 3)
 	}
 	if err := s.setConditions(*with, *without); err != nil {
 		return s, err

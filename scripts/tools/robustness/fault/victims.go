@@ -49,6 +49,8 @@ func (v *victims) choose(ctx context.Context, c *cluster.Cluster) []*cluster.Nod
 	return v.chosen
 }
 
+func (v *victims) nodes() []*cluster.Node { return v.chosen }
+
 func (v *victims) String() string {
 	if v.chosen == nil {
 		return fmt.Sprintf("%d nodes", v.count)
