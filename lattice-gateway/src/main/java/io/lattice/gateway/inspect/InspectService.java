@@ -11,6 +11,8 @@ import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.proto.inspect.BrowseRequest;
+import io.lattice.proto.inspect.ChangeFilter;
+import io.lattice.proto.inspect.ChangedKey;
 import io.lattice.proto.inspect.ChangesRequest;
 import io.lattice.proto.inspect.HistoryRequest;
 import io.lattice.proto.inspect.InspectGrpc;
@@ -31,14 +33,16 @@ import io.lattice.statemachine.inspect.UsagePage;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Caller;
 import java.util.function.BiFunction;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 /// Implements the part of `lattice.inspect.v1.Inspect` that reads a tenant's data. Each page waits
-/// for a read index, and is then read from one view in the tenant's turn on the scan threads.
+/// for a read index unless it is serializable, and is then read from one view in the tenant's turn
+/// on the scan threads.
 public final class InspectService {
     private static final int DEPTH_MAX = 32;
     private static final int TEXT_BYTES_MAX = 256;
+    private static final int EXCLUDED_PREFIXES_MAX = 32;
 
     private final GroupHandle group;
     private final LinearizableGate gate;
@@ -89,27 +93,38 @@ public final class InspectService {
             }
             int keyspace = Tenant.current().keyspace();
             Caller caller = Credentials.current();
+            boolean serializable = isSerializable(request);
+            Supplier<A> page =
+                    () -> {
+                        PageBudget budget = new PageBudget(limit, new PageClock()::isLate);
+                        try (ReadView view = group.store().view()) {
+                            return reader.apply(
+                                    new InspectedView(view, keyspace, caller, budget, serializable),
+                                    request);
+                        }
+                    };
             Runnable read =
                     () -> {
                         if (reply.isWanted()) {
-                            reply.guard(() ->
-                                    reply.ok(
-                                            read(
-                                                    keyspace,
-                                                    caller,
-                                                    limit,
-                                                    page -> reader.apply(page, request))));
+                            reply.guard(() -> reply.ok(page.get()));
                         }
                     };
-            gate.await(() -> reply.guard(() -> scans.of(keyspace).execute(read)), reply::fail);
+            gate.awaitRead(
+                    serializable,
+                    /* repeatable= */ false,
+                    () -> reply.guard(() -> scans.of(keyspace).execute(read)),
+                    reply::fail);
         });
     }
 
-    private <A> A read(int keyspace, Caller caller, int limit, Function<InspectedView, A> reader) {
-        PageBudget budget = new PageBudget(limit, new PageClock()::isLate);
-        try (ReadView view = group.store().view()) {
-            return reader.apply(new InspectedView(view, keyspace, caller, budget));
-        }
+    private static boolean isSerializable(Object request) {
+        return switch (request) {
+            case BrowseRequest browse -> browse.getSerializable();
+            case SearchRequest search -> search.getSerializable();
+            case HistoryRequest history -> history.getSerializable();
+            case ChangesRequest changes -> changes.getSerializable();
+            default -> false;
+        };
     }
 
     private LeasesResponse leases(InspectedView page, LeasesRequest request) {
@@ -125,7 +140,8 @@ public final class InspectService {
     }
 
     private static int check(SearchRequest request) {
-        within("text", request.getText().size(), 1, TEXT_BYTES_MAX, " bytes");
+        int textBytesMin = request.getDeleted() ? 0 : 1;
+        within("text", request.getText().size(), textBytesMin, TEXT_BYTES_MAX, " bytes");
         checkRevisions(request.getRevision(), request.getFrom());
         return limit(request.getLimit());
     }
@@ -146,6 +162,14 @@ public final class InspectService {
     }
 
     private static int check(ChangesRequest request) {
+        ChangeFilter filter = request.getFilter();
+        within("filter.kind", filter.getKindValue(), 0, ChangedKey.Kind.DELETED_VALUE, "");
+        within(
+                "filter.excluded_prefixes",
+                filter.getExcludedPrefixesCount(),
+                0,
+                EXCLUDED_PREFIXES_MAX,
+                " prefixes");
         checkRevisions(
                 Math.min(request.getFirstRevision(), request.getLastRevision()), request.getFrom());
         return limit(request.getLimit());

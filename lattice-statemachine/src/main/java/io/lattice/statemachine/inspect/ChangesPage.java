@@ -1,5 +1,6 @@
 package io.lattice.statemachine.inspect;
 
+import io.lattice.proto.inspect.ChangeFilter;
 import io.lattice.proto.inspect.ChangedKey;
 import io.lattice.proto.inspect.ChangesRequest;
 import io.lattice.proto.inspect.ChangesResponse;
@@ -18,12 +19,14 @@ public final class ChangesPage implements ChangeSteps.Sink {
 
     private final InspectedView page;
     private final TimeMarks marks;
+    private final ChangeFilter filter;
     private final ChangesResponse.Builder response = ChangesResponse.newBuilder();
     private final RevisionChanges.Builder row = RevisionChanges.newBuilder();
 
-    private ChangesPage(InspectedView page, TimeMarks marks) {
+    private ChangesPage(InspectedView page, TimeMarks marks, ChangeFilter filter) {
         this.page = page;
         this.marks = marks;
+        this.filter = filter;
     }
 
     public static ChangesResponse read(InspectedView page, ChangesRequest request) {
@@ -37,7 +40,10 @@ public final class ChangesPage implements ChangeSteps.Sink {
                         from.getSnapshot() > 0 ? from.getSnapshot() : request.getLastRevision());
         try (PassingScans scans = page.view().passing(page.keyspace());
                 TimeMarks marks = new TimeMarks(page.view().stored(), page.keyspace())) {
-            ChangesPage changes = new ChangesPage(page, marks);
+            ChangesPage changes = new ChangesPage(page, marks, request.getFilter());
+            if (request.hasFilter()) {
+                changes.response.setFilter(request.getFilter());
+            }
             ScanPosition next = ChangeSteps.scan(page, scans, range, revisions, from, changes);
             if (next != null) {
                 changes.response.setNext(next);
@@ -48,17 +54,17 @@ public final class ChangesPage implements ChangeSteps.Sink {
 
     @Override
     public void accept(Change change) {
+        ChangedKey.Kind kind = kindOf(change);
+        if ((filter.hasKind() && filter.getKind() != kind)
+                || filter.getExcludedPrefixesList().stream()
+                        .anyMatch(change.userKey()::startsWith)) {
+            return;
+        }
         row.setRevision(change.revision());
-        ChangedKey.Kind kind;
-        if (change.isDeletion()) {
-            kind = ChangedKey.Kind.DELETED;
-            row.setDeleted(row.getDeleted() + 1);
-        } else if (change.isCreation()) {
-            kind = ChangedKey.Kind.CREATED;
-            row.setCreated(row.getCreated() + 1);
-        } else {
-            kind = ChangedKey.Kind.UPDATED;
-            row.setUpdated(row.getUpdated() + 1);
+        switch (kind) {
+            case CREATED -> row.setCreated(row.getCreated() + 1);
+            case DELETED -> row.setDeleted(row.getDeleted() + 1);
+            default -> row.setUpdated(row.getUpdated() + 1);
         }
         if (row.getKeysCount() < KEYS_LISTED_MAX) {
             row.addKeys(
@@ -70,6 +76,13 @@ public final class ChangesPage implements ChangeSteps.Sink {
                                             ? 0
                                             : RecordCodec.valueBytes(change.record())));
         }
+    }
+
+    private static ChangedKey.Kind kindOf(Change change) {
+        if (change.isDeletion()) {
+            return ChangedKey.Kind.DELETED;
+        }
+        return change.isCreation() ? ChangedKey.Kind.CREATED : ChangedKey.Kind.UPDATED;
     }
 
     @Override

@@ -38,17 +38,27 @@ public final class InspectedView {
     private final Keyspace state;
     private final Permissions permissions;
     private final PageBudget budget;
+    private final boolean possiblyStale;
 
     /// Whether the counts of the page's revision are quick to get. Null until the first count.
     private @Nullable Boolean countable;
 
-    /// Checks that the view serves the keyspace, and identifies the client.
+    /// Creates the view of a linearizable read.
     public InspectedView(ReadView view, int keyspace, Caller caller, PageBudget budget) {
+        this(view, keyspace, caller, budget, false);
+    }
+
+    /// Checks that the view serves the keyspace, and identifies the client.
+    ///
+    /// @param possiblyStale whether no leader has confirmed that the view is current
+    public InspectedView(
+            ReadView view, int keyspace, Caller caller, PageBudget budget, boolean possiblyStale) {
         new QueryExecutor(view).requireServing(keyspace);
         this.view = view;
         this.state = view.keyspaces().get(keyspace);
         this.permissions = caller.permissions(state.auth());
         this.budget = budget;
+        this.possiblyStale = possiblyStale;
     }
 
     ReadView view() {
@@ -112,6 +122,7 @@ public final class InspectedView {
         return ScanRevisions.newBuilder()
                 .setRead(wanted > 0 ? wanted : state.revision())
                 .setLatest(state.revision())
+                .setPossiblyStale(possiblyStale)
                 .setOldest(Math.max(Revision.EMPTY, state.compactRevision()))
                 .build();
     }

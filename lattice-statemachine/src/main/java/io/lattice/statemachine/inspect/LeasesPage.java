@@ -12,12 +12,16 @@ import io.lattice.statemachine.mvcc.RecordCodec;
 import io.lattice.statemachine.storage.Cursor;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
-/// Reads one page of `Leases`. A key that ends with a slash and its lease's id in hexadecimal counts as
-/// a claim on a lock or an election, because etcd's clients name their claims so.
+/// Reads one page of `Leases`. A key that ends with a slash and its lease's id counts as a claim on a
+/// lock or an election, because etcd's clients name their claims so, in hexadecimal or in decimal.
 public final class LeasesPage {
     private static final int KEYS_LISTED_MAX = 5;
+    private static final int CLAIMS_LISTED_MAX = 100;
 
     private final InspectedView page;
     private final LeaseReader leases;
@@ -60,6 +64,11 @@ public final class LeasesPage {
                         .setTtlSeconds(status.grantedSeconds())
                         .setRemainingSeconds(status.remainingSeconds());
         KeyCount.Builder count = lease.getCountBuilder();
+        List<ByteString> suffixes =
+                Stream.of(Long.toString(id, 16), HexFormat.of().toHexDigits(id), Long.toString(id))
+                        .map(name -> ByteString.copyFromUtf8("/" + name))
+                        .distinct()
+                        .toList();
         boolean all =
                 leases.allKeys(
                         id,
@@ -67,17 +76,22 @@ public final class LeasesPage {
                             if (count.getKeys() < KEYS_LISTED_MAX) {
                                 lease.addKeys(key);
                             }
+                            suffixes.stream()
+                                    .filter(key::endsWith)
+                                    .forEach(suffix -> addClaim(lease, key, suffix));
                             return count.setKeys(count.getKeys() + 1).getKeys()
                                     < InspectedView.COUNTED_MAX;
                         });
         count.setAtLeast(!all);
-        ByteString suffix = ByteString.copyFromUtf8("/" + Long.toString(id, 16));
-        for (ByteString key : lease.getKeysList()) {
-            if (key.endsWith(suffix)) {
-                lease.addLocks(claim(key.substring(0, key.size() - suffix.size()), key));
-            }
+        return lease.setMoreLocks(lease.getMoreLocks() || !all).build();
+    }
+
+    private void addClaim(LeaseSummary.Builder lease, ByteString key, ByteString suffix) {
+        if (lease.getLocksCount() < CLAIMS_LISTED_MAX) {
+            lease.addLocks(claim(key.substring(0, key.size() - suffix.size()), key));
+        } else {
+            lease.setMoreLocks(true);
         }
-        return lease.build();
     }
 
     private LockClaim claim(ByteString name, ByteString key) {

@@ -15,6 +15,7 @@ import io.lattice.proto.inspect.KeyUsage;
 import io.lattice.proto.inspect.PrefixUsage;
 import io.lattice.proto.inspect.SearchRequest;
 import io.lattice.proto.inspect.SearchResponse;
+import io.lattice.proto.inspect.TreeEntry;
 import io.lattice.proto.inspect.UsageRequest;
 import io.lattice.proto.inspect.UsageResponse;
 import io.lattice.statemachine.Seeds;
@@ -104,6 +105,7 @@ final @Tag(Seeds.MODEL) class InspectModelTest {
                         new byte[] {0, 'b', -1}[random.nextInt(3)]);
         checkTree(model, someRevision(model));
         checkSearch(model, someRevision(model));
+        checkDeleted(model, someRevision(model));
         checkUsage(model, random.nextInt(3));
         checkHistory(model, NAMES.get(1 + random.nextInt(NAMES.size() - 1)), someRevision(model));
         checkChanges(model, random.nextLong(reference.revision() + 1), someRevision(model));
@@ -183,6 +185,20 @@ PageBudget budget = new PageBudget(random.nextInt(4), () -> hurried && clock.nex
                 .flatMap(SearchResponse::getEntriesList)
                 .as("%s", request)
                 .isEqualTo(model.withLetterB(revision));
+    }
+
+    private void checkDeleted(ReferenceInspection model, long revision) {
+        SearchRequest request =
+                SearchRequest.newBuilder()
+                        .setPrefix(model.prefix())
+                        .setDeleted(true)
+                        .setRevision(revision)
+                        .build();
+        assertThat(pages(request, SearchPage::read))
+                .flatMap(SearchResponse::getEntriesList)
+                .map(TreeEntry::getKey)
+                .as("%s", request)
+                .hasSameElementsAs(model.deleted(revision));
     }
 
     private void checkUsage(ReferenceInspection model, int depth) {

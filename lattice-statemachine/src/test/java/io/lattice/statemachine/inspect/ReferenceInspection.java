@@ -13,9 +13,11 @@ import io.lattice.statemachine.apply.ReferenceKeyspace;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
@@ -174,6 +176,16 @@ record ReferenceInspection(ReferenceKeyspace reference, ByteString prefix, byte 
             }
         }
         return joined(parts);
+    }
+
+    /// Returns the keys that the history has up to a revision, and that do not exist then.
+    Set<ByteString> deleted(long revision) {
+        Set<ByteString> deleted = new HashSet<>();
+        for (long at = oldest() + 1; at <= revision; at++) {
+            changesAt(at).forEach(kv -> deleted.add(kv.getKey()));
+        }
+        keys(revision).forEach(kv -> deleted.remove(kv.getKey()));
+        return deleted;
     }
 
     static List<RevisionChanges> joined(List<RevisionChanges> parts) {
