@@ -7,15 +7,17 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.inspect.ClusterSurvey;
+import io.lattice.cli.inspect.KeyReads;
 import io.lattice.cli.inspect.KeyVersions;
 import io.lattice.cli.inspect.LoadDimension;
 import io.lattice.cli.inspect.LoadRates;
 import io.lattice.cli.inspect.LoadSampler;
 import io.lattice.cli.inspect.Nodes;
 import io.lattice.cli.inspect.RecentChanges;
+import io.lattice.cli.inspect.RevisionTimes;
 import io.lattice.cli.inspect.SpaceScan;
+import io.lattice.cli.inspect.ValueSearch;
 import io.lattice.cli.inspect.WatchStreams;
-import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.console.ChangesQuery;
 import io.lattice.proto.console.ConsoleSession;
 import io.lattice.proto.console.KeyEdit;
@@ -23,16 +25,17 @@ import io.lattice.proto.console.LoadQuery;
 import io.lattice.proto.console.LoadView;
 import io.lattice.proto.console.MomentQuery;
 import io.lattice.proto.console.MomentView;
+import io.lattice.proto.console.PreviewQuery;
 import io.lattice.proto.console.SpaceProgress;
 import io.lattice.proto.console.UndoPlanView;
 import io.lattice.proto.console.UndoQuery;
+import io.lattice.proto.console.ValueQuery;
 import io.lattice.proto.console.VersionsQuery;
 import io.lattice.proto.inspect.BrowseRequest;
-import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.inspect.LeasesRequest;
+import io.lattice.proto.inspect.LeasesResponse;
 import io.lattice.proto.inspect.SearchRequest;
 import io.lattice.proto.inspect.UsageRequest;
-import io.lattice.server.observability.BuildVersion;
 import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
@@ -41,7 +44,6 @@ import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +56,9 @@ final class ConsoleCalls {
     private static final int PREFIXES_MAX = 300;
     private static final Duration SAMPLE_WAIT = Duration.ofSeconds(1);
 
+    private final ConsoleSession session;
     private final EtcdClient cluster;
+    private final KeyReads reads;
     private final Nodes nodes;
     private final LoadSampler sampler;
     private final @Nullable Edits edits;
@@ -62,7 +66,14 @@ final class ConsoleCalls {
     /// Creates the calls.
     ///
     /// @param edits null if the console is read-only
-    ConsoleCalls(EtcdClient cluster, Nodes nodes, @Nullable Edits edits) {
+    ConsoleCalls(
+            ConsoleSession session,
+            EtcdClient cluster,
+            KeyReads reads,
+            Nodes nodes,
+            @Nullable Edits edits) {
+        this.session = session;
+        this.reads = reads;
         this.cluster = cluster;
         this.nodes = nodes;
         this.sampler = new LoadSampler(nodes);
@@ -74,32 +85,21 @@ final class ConsoleCalls {
             throws IOException, InterruptedException {
         responses.accept(
                 switch (name) {
-                    case "session" ->
-                            ConsoleSession.newBuilder()
-                                    .setWritable(edits != null)
-                                    .setVersion(BuildVersion.lattice())
-                                    .build();
+                    case "session" -> session;
                     case "status" -> ClusterSurvey.of(nodes);
-                    case "browse" ->
-                            inspect(
-                                    InspectGrpc.InspectBlockingStub::browse,
-                                    parse(json, BrowseRequest.newBuilder()).build());
-                    case "search" ->
-                            inspect(
-                                    InspectGrpc.InspectBlockingStub::search,
-                                    parse(json, SearchRequest.newBuilder()).build());
-                    case "leases" ->
-                            inspect(
-                                    InspectGrpc.InspectBlockingStub::leases,
-                                    parse(json, LeasesRequest.newBuilder()).build());
+                    case "browse" -> reads.browse(parse(json, BrowseRequest.newBuilder()).build());
+                    case "search" -> reads.search(parse(json, SearchRequest.newBuilder()).build());
+                    case "search-values" ->
+                            ValueSearch.page(reads, parse(json, ValueQuery.newBuilder()).build());
+                    case "leases" -> leases(parse(json, LeasesRequest.newBuilder()).build());
                     case "versions" ->
                             KeyVersions.of(
-                                    cluster,
+                                    reads,
                                     parse(json, VersionsQuery.newBuilder()).build(),
                                     VERSIONS_MAX);
                     case "changes" ->
                             RecentChanges.of(
-                                    cluster,
+                                    reads,
                                     parse(json, ChangesQuery.newBuilder()).build(),
                                     CHANGES_MAX);
                     case "moment" ->
@@ -108,6 +108,8 @@ final class ConsoleCalls {
                             space(parse(json, UsageRequest.newBuilder()).build(), responses);
                     case "load" -> load(parse(json, LoadQuery.newBuilder()).getBy());
                     case "watchers" -> WatchStreams.of(nodes);
+                    case "preview" ->
+                            edits().preview(parse(json, PreviewQuery.newBuilder()).build());
                     case "edit" -> edits().edit(parse(json, KeyEdit.newBuilder()).build());
                     case "plan-undo" ->
                             edits().planUndo(parse(json, UndoQuery.newBuilder()).build());
@@ -131,9 +133,8 @@ final class ConsoleCalls {
         }
     }
 
-    private <Q, A> A inspect(BiFunction<InspectGrpc.InspectBlockingStub, Q, A> method, Q request)
-            throws IOException, InterruptedException {
-        return cluster.inspect(stub -> method.apply(stub, request));
+    private LeasesResponse leases(LeasesRequest request) throws IOException, InterruptedException {
+        return cluster.inspect(inspect -> inspect.leases(request));
     }
 
     private Edits edits() throws CallRefusedException {
@@ -179,21 +180,8 @@ final class ConsoleCalls {
         } catch (IllegalArgumentException e) {
             throw CallRefusedException.bad(e.getMessage() + ", or a revision", e);
         }
-        DescribeHistoryResponse history = cluster.history(second);
-        if (history.hasSetback()) {
-            throw new IOException(Moments.describe(history.getSetback()));
-        }
-        if (history.getRevisionAt() == 0) {
-            throw new IOException(
-                    "found %s; allowed %s"
-                            .formatted(
-                                    Moments.format(second),
-                                    history.getEarliestSecond() == 0
-                                            ? "a revision, because the history records no times"
-                                            : "a time from "
-                                                    + Moments.format(history.getEarliestSecond())
-                                                    + " on, where the history begins"));
-        }
-        return MomentView.newBuilder().setRevision(history.getRevisionAt()).build();
+        return MomentView.newBuilder()
+                .setRevision(RevisionTimes.revisionAt(cluster, second))
+                .build();
     }
 }

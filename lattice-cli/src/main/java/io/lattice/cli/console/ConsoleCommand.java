@@ -5,11 +5,18 @@ import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.inspect.ClusterSurvey;
+import io.lattice.cli.inspect.KeyReads;
 import io.lattice.cli.inspect.Nodes;
 import io.lattice.cli.terminal.ClusterConnection;
+import io.lattice.proto.console.ClusterView;
+import io.lattice.proto.console.ConsoleSession;
+import io.lattice.server.observability.BuildVersion;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -55,6 +62,15 @@ public final class ConsoleCommand implements Callable<Integer> {
             description = "The tenant (default: the client's own).")
     private @Nullable String tenant;
 
+    @Option(
+            names = "--work-dir",
+            paramLabel = "DIR",
+            description =
+                    "Where the plan of an undo is kept (default: TMPDIR, or "
+                            + Undo.WORK_DIRECTORY
+                            + ").")
+    private @Nullable Path workDirectory;
+
     @Mixin private ClusterConnection connection = new ClusterConnection();
 
     public ConsoleCommand(Map<String, String> environment) {
@@ -68,14 +84,23 @@ public final class ConsoleCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--port: found %d; allowed 0 to %d".formatted(port, PORT_MAX));
         }
+        if (workDirectory != null
+                && !(Files.isDirectory(workDirectory) && Files.isWritable(workDirectory))) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--work-dir: found %s; allowed a writable directory".formatted(workDirectory));
+        }
+        Path plans = workDirectory == null ? Undo.workDirectory(environment) : workDirectory;
         ClusterAddress address = connection.address(environment, tenant);
         try (EtcdClient cluster = new EtcdClient(address, PATIENCE);
                 Nodes nodes = new Nodes(address);
-                Edits edits = new Edits(cluster, Undo.workDirectory(environment))) {
-            cluster.stayWith(tenantOf(nodes));
-            try (ConsoleServer server =
-                    ConsoleServer.start(
-                            port, new ConsoleCalls(cluster, nodes, write ? edits : null))) {
+                Edits edits = new Edits(cluster, plans)) {
+            ConsoleSession session = session(address, survey(nodes));
+            cluster.stayWith(session.getTenant());
+            KeyReads reads = new KeyReads(cluster, address);
+            ConsoleCalls calls =
+                    new ConsoleCalls(session, cluster, reads, nodes, write ? edits : null);
+            try (ConsoleServer server = ConsoleServer.start(port, calls)) {
                 PrintWriter out = spec.commandLine().getOut();
                 out.printf(
                         "lattice: the console %s. Open this link, and stop with Control-C:%n",
@@ -87,17 +112,27 @@ public final class ConsoleCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /// Returns the caller's tenant, or an empty string if the nodes do not say. It fails against an
+    private ConsoleSession session(ClusterAddress address, ClusterView found) {
+        return ConsoleSession.newBuilder()
+                .setWritable(write)
+                .setVersion(BuildVersion.lattice())
+                .setCluster(found.getCluster())
+                .setTenant(tenant == null ? found.getTenant() : tenant)
+                .addAllEndpoints(address.endpoints().stream().map(URI::getAuthority).toList())
+                .build();
+    }
+
+    /// Returns the cluster's status, which is empty if the nodes do not say. It fails against an
     /// etcd or an older Lattice. The page shows all other failures, and a user who is not root can
     /// still read keys.
-    private static String tenantOf(Nodes nodes) throws IOException {
+    private static ClusterView survey(Nodes nodes) throws IOException {
         try {
-            return ClusterSurvey.of(nodes).getTenant();
+            return ClusterSurvey.of(nodes);
         } catch (EtcdException e) {
             if (!e.is(Refusal.PERMISSION_DENIED)) {
                 throw e.explained();
             }
-            return "";
+            return ClusterView.getDefaultInstance();
         }
     }
 }

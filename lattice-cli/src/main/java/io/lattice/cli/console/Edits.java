@@ -8,8 +8,10 @@ import io.lattice.cli.backup.undo.Undo;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.Progress;
+import io.lattice.proto.console.EditPreview;
 import io.lattice.proto.console.EditResult;
 import io.lattice.proto.console.KeyEdit;
+import io.lattice.proto.console.PreviewQuery;
 import io.lattice.proto.console.UndoPlanView;
 import io.lattice.proto.console.UndoQuery;
 import io.lattice.proto.console.UndoResult;
@@ -20,6 +22,7 @@ import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.statemachine.inspect.Prefixes;
+import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +66,9 @@ final class Edits implements AutoCloseable {
                     .setRevision(response.getHeader().getRevision())
                     .build();
         } catch (EtcdException e) {
+            if (e.is(Refusal.LEASE_NOT_FOUND)) {
+                return EditResult.newBuilder().setOutcome(EditResult.Outcome.CONFLICT).build();
+            }
             if (!e.isTransient()) {
                 throw e;
             }
@@ -70,7 +76,11 @@ final class Edits implements AutoCloseable {
         }
     }
 
-    private static TxnRequest txn(KeyEdit edit) throws CallRefusedException {
+    EditPreview preview(PreviewQuery query) throws IOException, InterruptedException {
+        return EditPreviews.of(cluster, query);
+    }
+
+    private TxnRequest txn(KeyEdit edit) throws IOException, InterruptedException {
         ByteString key = edit.getKey();
         if (key.isEmpty()) {
             throw CallRefusedException.bad("key: found nothing; allowed a key or a prefix", null);
@@ -83,10 +93,11 @@ final class Edits implements AutoCloseable {
                         .setModRevision(edit.getRevision());
         RequestOp.Builder change = txn.addSuccessBuilder();
         switch (edit.getChangeCase()) {
-            case VALUE ->
+            case VALUE, RESTORE_REVISION ->
                     change.getRequestPutBuilder()
                             .setKey(key)
-                            .setValue(edit.getValue())
+                            .setValue(EditPreviews.valueOf(cluster, edit))
+                            .setLease(edit.getRevision() == 0 ? edit.getLease() : 0)
                             .setIgnoreLease(edit.getRevision() != 0);
             case DELETE_KEY -> change.getRequestDeleteRangeBuilder().setKey(key);
             case DELETE_PREFIX -> {
@@ -99,7 +110,8 @@ final class Edits implements AutoCloseable {
             }
             case CHANGE_NOT_SET ->
                     throw CallRefusedException.bad(
-                            "found no change; allowed value, delete_key or delete_prefix", null);
+                            "found no change; allowed value, restore_revision, delete_key or delete_prefix",
+                            null);
         }
         return txn.build();
     }

@@ -1,6 +1,6 @@
 package io.lattice.cli.inspect;
 
-import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.inspect.value.ValueText;
 import io.lattice.proto.console.VersionView;
 import io.lattice.proto.console.VersionViewOrBuilder;
 import io.lattice.proto.console.VersionsQuery;
@@ -21,11 +21,18 @@ public final class KeyVersions {
     private KeyVersions() {}
 
     /// Returns up to `limit` versions, newest first.
-    public static VersionsView of(EtcdClient cluster, VersionsQuery query, int limit)
+    public static VersionsView of(KeyReads reads, VersionsQuery query, int limit)
             throws IOException, InterruptedException {
         VersionsView.Builder view = VersionsView.newBuilder().setKey(query.getKey());
         HistoryRequest.Builder request =
                 HistoryRequest.newBuilder().setKey(query.getKey()).setRevision(query.getRevision());
+        if (query.getKnownRevision() != 0) {
+            HistoryResponse newest = reads.history(request.setLimit(1).build());
+            if (newest.getVersionsCount() > 0
+                    && newest.getVersions(0).getRevision() == query.getKnownRevision()) {
+                return view.setRevisions(newest.getRevisions()).setUnchanged(true).build();
+            }
+        }
         List<KeyVersion> versions = new ArrayList<>();
         long bytes = 0;
         boolean more = true;
@@ -34,22 +41,25 @@ public final class KeyVersions {
                 && versions.size() <= limit
                 && (bytes < VALUE_BYTES_MAX || versions.size() < 2)) {
             request.setLimit(Math.min(PageBudget.ROWS_MAX, limit + 1 - versions.size()));
-            HistoryResponse page = cluster.inspect(inspect -> inspect.history(request.build()));
+            HistoryResponse page = reads.history(request.build());
             versions.addAll(page.getVersionsList());
             bytes += page.getSerializedSize();
             more = page.hasNext();
             request.setFrom(page.getNext());
-            view.setRevisions(page.getRevisions());
+            // Merging keeps the mark of a page that was possibly stale.
+            view.mergeRevisions(page.getRevisions());
         }
         List<VersionView.Builder> shown =
-                versions.stream()
-                        .map(version -> ValueText.of(query.getKey(), version, query.getReveal()))
-                        .toList();
+                versions.stream().map(version -> ValueText.of(query, version)).toList();
         int listed = more ? shown.size() - 1 : Math.min(limit, shown.size());
         for (int i = 0; i < listed; i++) {
             VersionView.Builder version = shown.get(i);
             if (i + 1 < shown.size() && isComparable(version) && isComparable(shown.get(i + 1))) {
-                version.addAllDiff(LineDiff.of(shown.get(i + 1).getText(), version.getText()));
+                version.addAllDiff(
+                        ValueText.diff(
+                                versions.get(i + 1).getKv().getValue(),
+                                versions.get(i).getKv().getValue(),
+                                query.getManagedFields()));
             }
             view.addVersions(version);
         }

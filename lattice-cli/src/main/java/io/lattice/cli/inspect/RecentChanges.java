@@ -1,6 +1,5 @@
 package io.lattice.cli.inspect;
 
-import io.lattice.cli.client.EtcdClient;
 import io.lattice.proto.console.ChangesQuery;
 import io.lattice.proto.console.ChangesView;
 import io.lattice.proto.inspect.ChangesRequest;
@@ -25,16 +24,16 @@ public final class RecentChanges {
     private RecentChanges() {}
 
     /// Returns up to `limit` revisions, newest first.
-    public static ChangesView of(EtcdClient cluster, ChangesQuery query, int limit)
+    public static ChangesView of(KeyReads reads, ChangesQuery query, int limit)
             throws IOException, InterruptedException {
         long began = System.nanoTime();
-        ChangesRequest.Builder request = ChangesRequest.newBuilder().setPrefix(query.getPrefix());
+        ChangesRequest.Builder request =
+                ChangesRequest.newBuilder().setPrefix(query.getPrefix()).setFilter(query.getFilter());
         ChangesRequest nothing =
                 request.setFirstRevision(Long.MAX_VALUE)
                         .setLastRevision(query.getLastRevision())
                         .build();
-        ScanRevisions revisions =
-                cluster.inspect(inspect -> inspect.changes(nothing)).getRevisions();
+        ScanRevisions revisions = reads.changes(nothing).getRevisions();
         ChangesView.Builder view = ChangesView.newBuilder().setRevisions(revisions);
         long floor = Math.max(query.getFirstRevision(), revisions.getOldest() + 1);
         long last = revisions.getRead();
@@ -46,7 +45,7 @@ public final class RecentChanges {
                 window = Math.min(4 * window, WINDOW_REVISIONS_MAX)) {
             long first = Math.max(floor, last - window + 1);
             List<RevisionChanges> found =
-                    window(cluster, request.setFirstRevision(first).setLastRevision(last).build())
+                    window(reads, request.setFirstRevision(first).setLastRevision(last).build())
                             .reversed();
             int taken = Math.min(found.size(), limit - view.getChangesCount());
             view.addAllChanges(found.subList(0, taken));
@@ -55,13 +54,12 @@ public final class RecentChanges {
         return view.setOlder(last >= floor ? last : 0).build();
     }
 
-    private static List<RevisionChanges> window(EtcdClient cluster, ChangesRequest first)
+    private static List<RevisionChanges> window(KeyReads reads, ChangesRequest first)
             throws IOException, InterruptedException {
         List<RevisionChanges> rows = new ArrayList<>();
         ChangesRequest request = first;
         while (true) {
-            ChangesRequest asked = request;
-            ChangesResponse page = cluster.inspect(inspect -> inspect.changes(asked));
+            ChangesResponse page = reads.changes(request);
             for (RevisionChanges row : page.getChangesList()) {
                 boolean continued =
                         !rows.isEmpty() && rows.getLast().getRevision() == row.getRevision();

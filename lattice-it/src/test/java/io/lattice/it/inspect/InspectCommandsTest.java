@@ -208,6 +208,15 @@ class InspectCommandsTest {
                 json(VersionsView.newBuilder(), "history", "/story/config", "--limit=1", "--json");
         assertThat(page.getVersionsCount()).isOne();
         assertThat(page.getOlder()).isEqualTo(changed);
+        assertThat(
+                        lattice("history", "--prefix=/story/", "--only=deleted", "--exclude=/story/s")
+                                .orThrow()
+                                .out())
+                .contains("deleted 1 key")
+                .doesNotContain("secrets", "created");
+        assertThat(lattice("history", "/story/").orThrow().out()).contains("add --prefix");
+        assertThat(lattice("history", "/story/", "--prefix", "--at=2001-01-01").err())
+                .contains("where the history begins");
     }
 
     @Test

@@ -80,7 +80,12 @@ public final class Plan implements AutoCloseable {
     /// Returns how many keys of each kind there are, and the first of them.
     public UndoPlanView summary() throws IOException, InterruptedException {
         UndoPlanView.Builder summary =
-                UndoPlanView.newBuilder().setTitle(title).setWrites(writes());
+                UndoPlanView.newBuilder()
+                        .setTitle(title)
+                        .setWrites(writes())
+                        .setRestores(steps.count(Verdict.RESTORE::equals))
+                        .setReverts(steps.count(Verdict.REVERT::equals))
+                        .setDeletes(steps.count(Verdict.DELETE::equals));
         Map<Verdict, List<String>> examples = new EnumMap<>(Verdict.class);
         boolean deletesObjects = false;
         Sequence<KeyStep> all = steps.read(_ -> true);

@@ -98,18 +98,22 @@ final class HistoryText {
     /// Prints a version's diff, or its value if there is no earlier one.
     void value(VersionView view) {
         if (view.getFormat() == VersionView.Format.HIDDEN) {
-            out.println(INDENT + "(a Secret: --show-secrets shows it)");
+            out.println(INDENT + "(a Secret or a private key: --show-secrets shows it)");
             return;
         }
         List<String> lines =
                 view.getDiffCount() > 0 ? view.getDiffList() : view.getText().lines().toList();
+        lines = lines.stream().map(line -> line.replace("\t", INDENT)).toList();
+        if (view.getDiffCount() > 0 && !full) {
+            lines = DiffExcerpts.of(lines, Math.max(1, columns - INDENT.length()));
+        }
         int shown = full ? lines.size() : Math.min(lines.size(), LINES_MAX);
-        lines.subList(0, shown).forEach(line -> line(INDENT + line.replace("\t", INDENT)));
+        lines.subList(0, shown).forEach(line -> line(INDENT + line));
         if (shown < lines.size()) {
             out.printf(
                     "%s(%s more lines: --full shows them)%n",
                     INDENT, Table.count((long) lines.size() - shown));
-        } else if (view.getCut()) {
+        } else if (view.getCut() && view.getDiffCount() == 0) {
             out.println(INDENT + "(only the beginning: --json has the whole value)");
         }
     }

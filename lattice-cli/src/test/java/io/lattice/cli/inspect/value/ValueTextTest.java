@@ -1,12 +1,15 @@
-package io.lattice.cli.inspect;
+package io.lattice.cli.inspect.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.lattice.proto.console.VersionView;
+import io.lattice.proto.console.VersionsQuery;
 import io.lattice.proto.inspect.KeyVersion;
 import io.lattice.proto.mvccpb.KeyValue;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -15,7 +18,9 @@ final class ValueTextTest {
     private static VersionView view(String key, ByteString value, boolean reveal) {
         KeyVersion version =
                 KeyVersion.newBuilder().setKv(KeyValue.newBuilder().setValue(value)).build();
-        return ValueText.of(utf8(key), version, reveal).build();
+        VersionsQuery query =
+                VersionsQuery.newBuilder().setKey(utf8(key)).setReveal(reveal).build();
+        return ValueText.of(query, version).build();
     }
 
     private static VersionView view(ByteString value) {
@@ -61,15 +66,15 @@ final class ValueTextTest {
                         apiVersion: v1
                         kind: Pod
                         metadata:
-                          name: web
-                          creationTimestamp: 1970-01-01T00:01:00Z
+                          creationTimestamp: "1970-01-01T00:01:00Z"
                           labels:
                             app: shop
+                          name: web
                         spec:
                           containers:
+                          - field 900:
+                              field 1: new
                             name: nginx
-                            900:
-                              1: new\
                         """);
     }
 
@@ -88,7 +93,7 @@ final class ValueTextTest {
             assertThat(view.getFormat()).isEqualTo(VersionView.Format.HIDDEN);
             assertThat(view.toString()).doesNotContain("hunter2");
         }
-        assertThat(view("key", secret, true).getText()).contains("password: hunter2");
+        assertThat(view("key", secret, true).getText()).contains("password: aHVudGVyMg== # hunter2");
     }
 
     @Test
@@ -103,7 +108,9 @@ final class ValueTextTest {
     @Test
     void textThatAFieldWouldAlterIsNotEditable() {
         assertThat(view(utf8("a\n\tb")).getEditable()).isTrue();
-        assertThat(view(utf8("a\r\nb")).getEditable()).isFalse();
+        assertThat(view(utf8("\ufeffa\u200c\u200d\r\nb")).getEditable()).isTrue();
+        assertThat(view(utf8("a\r\nb\n")).getUneditableReason()).contains("CRLF");
+        assertThat(view(utf8("a\0")).getUneditableReason()).contains("control characters");
         assertThat(view(ByteString.fromHex("61ff")).getEditable()).isFalse();
     }
 
@@ -135,8 +142,57 @@ final class ValueTextTest {
         assertThat(LineDiff.of("a\nb\nc", "a\nx\nc"))
                 .containsExactly("@@ -1,3 +1,3 @@", " a", "-b", "+x", " c");
         assertThat(LineDiff.of("a\n".repeat(50_000), "b\n".repeat(50_000)))
-                .singleElement()
-                .asString()
-                .contains("too much");
+                .contains("-a", "+b")
+                .anyMatch(line -> line.contains("too much"));
+    }
+
+    private static String diff(ByteString before, ByteString after) {
+        return String.join("\n", ValueText.diff(before, after, false));
+    }
+
+    @Test
+    void changesBeyondTheShownTextAppearInTheDiff() {
+        String middle = ",{\"id\":1}".repeat(30_000);
+        ByteString bytes = ByteString.fromHex("ff".repeat(20_000));
+
+        assertThat(diff(utf8("[1" + middle + ",true]"), utf8("[2" + middle + ",false]")))
+                .contains("+  2,", "+  false");
+        assertThat(diff(bytes.concat(utf8("A")), bytes.concat(utf8("B"))))
+                .contains("-004e20  41", "+004e20  42");
+    }
+
+    @Test
+    void onlyEqualBytesAreTheSame() {
+        assertThat(diff(utf8("[1]"), utf8("[1]"))).contains("the same");
+        assertThat(diff(utf8("[1]"), utf8("[ 1]"))).contains("the bytes differ");
+        assertThat(diff(utf8("\r"), utf8("\\r"))).contains("the bytes differ");
+        assertThat(diff(utf8("{\"a\":1,\"a\":3}"), utf8("{\"a\":2,\"a\":3}")))
+                .contains("+  \"a\": 2");
+    }
+
+    @Test
+    void managedFieldsAreFoldedUnlessNothingElseHasChanged() {
+        String custom =
+                "{'apiVersion':'a/v1','kind':'A','metadata':{'uid':'u','managedFields':[{'manager':'helm'}]}}"
+                        .replace('\'', '"');
+
+        assertThat(view(utf8(custom)).getText()).contains("uid: u").doesNotContain("helm");
+        assertThat(diff(utf8(custom), utf8(custom.replace("helm", "flux"))))
+                .contains("+  - manager: flux");
+    }
+
+    @Test
+    void privateKeysAndLargeOrDamagedSecretsAreHidden() {
+        String pem = "-----BEGIN EC PRIVATE KEY-----";
+        List<ByteString> secrets = new ArrayList<>();
+        secrets.add(utf8("{\"key\":\"" + pem + "\"}"));
+        for (String shift : List.of("", " ", "  ")) {
+            secrets.add(utf8(Base64.getEncoder().encodeToString(utf8(shift + pem).toByteArray())));
+        }
+        secrets.add(utf8("{\"apiVersion\":\"v1\",\"kind\":\"Secret\"" + " ".repeat(300_000) + "}"));
+        secrets.add(object("Secret", ByteString.fromHex("ff")));
+
+        assertThat(secrets).allMatch(value -> view(value).getFormat() == VersionView.Format.HIDDEN);
+        assertThat(view(utf8("-----BEGIN CERTIFICATE-----")).getText()).isNotEmpty();
     }
 }
