@@ -10,6 +10,7 @@ import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
 import io.lattice.it.watch.WatchRecorder;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
@@ -21,6 +22,7 @@ import io.lattice.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -194,7 +196,7 @@ class ConsoleTest {
 
         browser.tabTo("button", "Show its value");
         browser.press(Keys.ENTER);
-        browser.see("password: hunter2");
+        browser.see("password: aHVudGVyMg== # hunter2");
     }
 
     @Test
@@ -252,14 +254,17 @@ class ConsoleTest {
         open("keys?key=" + key);
         browser.click("button", "Edit");
         browser.type("textarea", "mine");
+        browser.click("dialog button", "Review");
+        browser.see("+mine");
         cluster.client(1).kv(60).put(GrownCluster.putOf(key, "theirs").setLease(lease).build());
 
         browser.click("dialog button", "Save");
-        browser.see("somebody else has changed this key", "the key has this value", "theirs");
+        browser.see("Nothing was saved", "changed meanwhile", "-theirs");
         browser.screenshot(SCREENSHOTS.resolve("conflict.png"));
         assertThat(data.get(key).getValue()).isEqualTo(bytes("theirs"));
 
         browser.click("dialog button", "Overwrite it");
+        browser.awaitGone("Edit the value");
         browser.see("+mine");
         assertThat(data.get(key))
                 .extracting(KeyValue::getValue, KeyValue::getLease)
@@ -292,8 +297,8 @@ class ConsoleTest {
         browser.click("dialog button", "Include leased keys");
         browser.see("21 keys: deleted, to be restored");
         browser.screenshot(SCREENSHOTS.resolve("undo.png"));
-        browser.click("dialog button", "Write 21 keys");
-        browser.see("The undo has written 21 keys");
+        browser.click("dialog button", "Restore 21 keys");
+        browser.see("The undo has restored 21 keys");
         browser.click("dialog button", "Close");
 
         browser.see("created 21 keys");
@@ -409,5 +414,28 @@ class ConsoleTest {
         open("");
         browser.see("Node n1 ", "One more failure stops group g1", "Down");
         shoot("problem");
+    }
+
+    @Test
+    @Order(11)
+    void withoutAMajorityKeysComeFromTheSurvivorAndAreMarked() throws IOException {
+        cluster.kill(1);
+
+        open("keys?key=/config/flags");
+        browser.see("Possibly stale", "newCheckout", "/registry/");
+        assertThat(browser.text()).doesNotContain("Edit");
+        browser.screenshot(SCREENSHOTS.resolve("stale.png"));
+        open("keys?scope=values&search=rollout");
+        browser.see("Possibly stale", "1 found");
+        List<String> history = new ArrayList<>(Tools.lattice());
+        history.addAll(List.of("history", "--prefix=/config/", "--endpoints", cluster.endpoints()));
+        var printed = Command.run(Duration.ofMinutes(2), history).orThrow();
+        assertThat(printed.out()).contains("newCheckout");
+        assertThat(printed.err()).contains("possibly stale");
+
+        open("keys?key=/config/flags");
+        browser.see("Possibly stale", "newCheckout");
+        cluster.startNode(1);
+        browser.see("Edit");
     }
 }

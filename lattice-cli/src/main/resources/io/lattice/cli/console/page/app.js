@@ -8,6 +8,7 @@ import { Overview } from "/pages/overview.js";
 import { Space } from "/pages/space.js";
 import { Tenants } from "/pages/tenants.js";
 import { Watchers } from "/pages/watchers.js";
+import { Session } from "/parts/dialog.js";
 import { Icon } from "/parts/icon.js";
 import { Loaded } from "/parts/states.js";
 import { current, link } from "/route.js";
@@ -94,7 +95,10 @@ function App() {
     </header>
     <main ref=${main} tabindex="-1">
       <${Loaded} result=${session}>
-        ${() => html`<${page.View} params=${route.params} status=${status} writable=${writable} theme=${theme} />`}
+        ${() => html`
+          <${Session.Provider} value=${session.data}>
+            <${page.View} params=${route.params} status=${status} writable=${writable} theme=${theme} />
+          <//>`}
       <//>
     </main>`;
 }

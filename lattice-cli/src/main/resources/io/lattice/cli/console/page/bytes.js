@@ -33,12 +33,17 @@ export function shown(bytes) {
   return text.length > 1000 ? `${text.slice(0, 1000)}…` : text;
 }
 
+export const toHex = (bytes) => Array.from(bytes, hex).join("");
+
+/** Returns whether a command has to be given a key in hexadecimal. */
+export const needsHex = (bytes) => plainText(bytes) === null || /^[-@]/.test(bytes);
+
 /** Returns a key as the argument of a command. */
 export function argument(bytes) {
-  const text = plainText(bytes);
-  if (text === null || text.startsWith("-") || text.startsWith("@")) {
-    return `--hex ${Array.from(bytes, hex).join("")}`;
+  if (needsHex(bytes)) {
+    return `--hex ${toHex(bytes)}`;
   }
+  const text = toText(bytes);
   return /^[\w/.:=+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
@@ -49,10 +54,13 @@ export const fromUrl = (text) =>
     digits ? String.fromCharCode(Number.parseInt(digits, 16)) : fromText(all),
   );
 
+/** Returns the option of `lattice du` for a separator. */
+export const separatorOption = (separator) => (separator === "/" ? "" : ` --separator ${argument(separator)}`);
+
 /** Returns the folders that hold a key, outermost first. */
-export function foldersOf(key) {
+export function foldersOf(key, separator) {
   const folders = [];
-  for (let at = key.indexOf("/", 1); at >= 0 && folders.length < 32; at = key.indexOf("/", at + 1)) {
+  for (let at = key.indexOf(separator, 1); at >= 0 && folders.length < 32; at = key.indexOf(separator, at + 1)) {
     folders.push(key.slice(0, at + 1));
   }
   return folders;

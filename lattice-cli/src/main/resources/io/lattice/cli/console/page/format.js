@@ -11,6 +11,9 @@ export const keyCount = (counted) => `${count(counted?.keys)}${counted?.at_least
 
 export function rate(value) {
   const exact = number(value);
+  if (exact > 0 && exact < 0.05) {
+    return "<0.1";
+  }
   return exact === 0 || exact >= 10 ? count(Math.round(exact)) : exact.toFixed(1);
 }
 
@@ -44,4 +47,6 @@ export function moment(second) {
 /** Prints a lease's id as etcdctl does. */
 export const leaseId = (id) => BigInt(id).toString(16);
 
-export const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?]$/.test(text) ? "" : "."}`;
+export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+export const sentence = (text) => `${capitalized(text)}${/[.?]$/.test(text) ? "" : "."}`;

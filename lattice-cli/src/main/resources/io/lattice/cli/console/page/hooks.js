@@ -1,3 +1,5 @@
+import { call } from "/api.js";
+import { toText } from "/bytes.js";
 import { useEffect, useState } from "/preact.js";
 
 /**
@@ -54,6 +56,17 @@ export function useAction() {
     }
   };
   return { ...state, run };
+}
+
+/** Turns a revision or a time that the user has typed into a revision. A failure lasts until the URL changes. */
+export function useMoment(onRevision) {
+  const action = useAction();
+  const [asked, setAsked] = useState("");
+  const travel = (text) => {
+    setAsked(location.hash);
+    action.run(async () => onRevision(text && (await call("moment", { text: toText(text) })).revision));
+  };
+  return { travel, error: asked === location.hash && action.error };
 }
 
 /** Returns the width of an element, which is 0 at first. */

@@ -2,7 +2,7 @@
 import htm from "/vendor/htm.js";
 import { h } from "/vendor/preact.js";
 
-export { render } from "/vendor/preact.js";
-export { useEffect, useRef, useState } from "/vendor/preact-hooks.js";
+export { createContext, render } from "/vendor/preact.js";
+export { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from "/vendor/preact-hooks.js";
 
 export const html = htm.bind(h);

@@ -1,109 +1,57 @@
-// The dialogs that change keys. Each change is guarded by the revision that the user has seen.
+// The dialogs that write a value.
 
-import { call } from "/api.js";
 import { fromText, fromWire, shown, toText, toWire } from "/bytes.js";
-import { keyCount, number } from "/format.js";
-import { useAction, useLoad } from "/hooks.js";
-import { Value } from "/keys/value.js";
-import { Dialog } from "/parts/frame.js";
-import { Failure, Loaded, Notice } from "/parts/states.js";
+import { moment, sentence } from "/format.js";
+import { draftOf, jsonError, looksLikeJson } from "/keys/draft.js";
+import { useReview } from "/keys/review.js";
+import { Dialog } from "/parts/dialog.js";
+import { Notice } from "/parts/states.js";
 import { html, useState } from "/preact.js";
 
-const UNKNOWN = "The connection broke, so the change may or may not have been made. It was not repeated.";
-
-/** Sends edits. After one that was not done, `problem` has its outcome and what is stored now. */
-function useEdit({ reveal, onChanged, onClose }) {
-  const action = useAction();
-  const [problem, setProblem] = useState(null);
-  const send = (name, edit) =>
-    action.run(async () => {
-      const { outcome } = await call("edit", { key: toWire(name), ...edit });
-      if (outcome === "DONE") {
-        onChanged(name);
-        onClose();
-        return;
-      }
-      setProblem({ name, outcome });
-      const now = await call("versions", { key: toWire(name), reveal });
-      setProblem({ name, outcome, read: true, latest: now.versions?.[0] });
-      onChanged(name);
-    });
-  return { ...action, problem, send };
-}
-
-function Problem({ problem, conflict }) {
-  if (!problem) {
-    return null;
-  }
-  const { outcome, read, latest } = problem;
-  const kv = latest?.version.kv;
-  const hidden = latest?.format === "HIDDEN";
-  const has = hidden ? "holds a Secret, which is not shown here." : "has this value:";
-  const now = kv ? `Since revision ${kv.mod_revision}, the key ${has}` : "The key does not exist now.";
-  return html`
-    <${Notice} tone="warn">${outcome ? conflict : UNKNOWN} ${read && now}<//>
-    ${kv && !hidden && html`<${Value} view=${latest} />`}`;
-}
-
-/** Returns the revision that guards the next attempt: that of the value which the user has seen last. */
-function guardOf(name, kv, problem) {
-  const seen = problem?.read && problem.name === name ? problem.latest?.version.kv : kv;
-  return seen?.mod_revision ?? 0;
-}
-
 /** Edits the value `kv` of a key, or creates a key if there is no `kv`. */
-export function EditDialog({ name, kv, onChanged, onClose }) {
+export function EditDialog({ name, kv, reveal, onChanged, onClose }) {
+  const [draft] = useState(() => draftOf(toText(fromWire(kv?.value))));
   const [typed, setTyped] = useState(toText(name) ?? "");
-  const [text, setText] = useState(() => toText(fromWire(kv?.value)));
-  const { problem, send, busy, error } = useEdit({ reveal: Boolean(kv), onChanged, onClose });
+  const [text, setText] = useState(draft.text);
+  const [edit, setEdit] = useState(null);
   const key = kv ? name : fromText(typed);
+  const json = draft.json || (kv?.value ? /^\s*\{\s*"/.test(text) : looksLikeJson(text));
+  const invalid = json && jsonError(text);
+  const onDone = () => {
+    onChanged(key);
+    onClose();
+  };
+  const verb = `${kv ? "Save" : "Create the key"}${invalid ? " with invalid JSON" : ""}`;
+  const review = useReview({ edit, seen: kv?.mod_revision, reveal, verb, onDone });
+  const begin = () => setEdit({ key: toWire(key), value: toWire(fromText(draft.stored(text))), lease: kv?.lease });
+  const buttons = edit
+    ? { ...review.buttons, danger: review.buttons.danger || invalid, onBack: () => setEdit(null) }
+    : { confirm: "Review the change", onConfirm: begin };
   const field = html`<label>Key<input required value=${typed} spellcheck=${false} onInput=${(event) => setTyped(event.target.value)} /></label>`;
+  const editor = html`
+    <label>Value<textarea value=${text} spellcheck=${false} onInput=${(event) => setText(event.target.value)} /></label>
+    ${!invalid && html`<small>${json && "The JSON is valid."} ${draft.notes.join(" ")}</small>`}`;
   return html`
-    <${Dialog}
-      title=${kv ? "Edit the value" : "New key"}
-      confirm=${problem?.name === key ? "Overwrite it" : "Save"}
-      busy=${busy}
-      onConfirm=${() => send(key, { revision: guardOf(key, kv, problem), value: toWire(fromText(text)) })}
-      onClose=${onClose}
-    >
-      ${kv ? html`<code>${shown(name)}</code>` : field}
-      <${Problem} problem=${problem} conflict="Nothing was saved, because somebody else has changed this key." />
-      <label>Value<textarea rows="10" value=${text} spellcheck=${false} onInput=${(event) => setText(event.target.value)} /></label>
-      <${Failure} error=${error} />
+    <${Dialog} title=${kv ? "Edit the value" : "New key"} wide unsaved=${text !== draft.text} onClose=${onClose} ...${buttons}>
+      ${kv || edit ? html`<code>${shown(key)}</code>` : field}
+      ${edit ? review.content : editor}
+      ${invalid && html`<${Notice} tone="bad">This is not valid JSON. ${sentence(invalid)}<//>`}
     <//>`;
 }
 
-export function DeleteKeyDialog({ name, kv, onChanged, onClose }) {
-  const { problem, send, busy, error } = useEdit({ onChanged, onClose });
-  const revision = guardOf(name, kv, problem);
+/** Writes an old `version` of a key again. It can be read at the revision `at`, and `kv` is the current value. */
+export function RestoreDialog({ name, kv, version, at, reveal, onChanged, onClose }) {
+  const onDone = () => {
+    onChanged(name);
+    onClose();
+  };
+  const edit = { key: toWire(name), restore_revision: at, lease: kv?.lease ?? version.kv.lease };
+  const verb = kv ? "Replace the value" : "Create the key again";
+  const review = useReview({ edit, seen: kv?.mod_revision, reveal, verb, onDone });
+  const time = version.second ? ` (${moment(version.second)})` : "";
   return html`
-    <${Dialog} title="Delete this key?" confirm=${revision !== 0 && "Delete"} danger busy=${busy} onConfirm=${() => send(name, { revision, delete_key: true })} onClose=${onClose}>
+    <${Dialog} title="Restore the value of revision ${version.revision}${time}" wide onClose=${onClose} ...${review.buttons}>
       <code>${shown(name)}</code>
-      <p>You can undo this on the page Changes until the history is compacted.</p>
-      <${Problem} problem=${problem} conflict="Nothing was deleted, because somebody else has changed this key." />
-      <${Failure} error=${error} />
-    <//>`;
-}
-
-export function DeletePrefixDialog({ prefix, onChanged, onClose }) {
-  const { problem, send, busy, error } = useEdit({ onChanged, onClose });
-  const counted = useLoad((signal) => call("browse", { prefix: toWire(prefix), limit: 1 }, { signal }), [problem]);
-  const { total, revisions } = counted.data ?? {};
-  const keys = `${keyCount(total)} ${number(total?.keys) === 1 ? "key" : "keys"}`;
-  return html`
-    <${Dialog}
-      title="Delete all keys with this prefix?"
-      confirm=${total?.keys && `Delete ${keys}`}
-      danger
-      busy=${busy}
-      onConfirm=${() => send(prefix, { revision: revisions.read, delete_prefix: true })}
-      onClose=${onClose}
-    >
-      <code>${shown(prefix)}</code>
-      ${problem && html`<${Notice} tone="warn">${problem.outcome ? "Nothing was deleted, because keys were added after the count." : UNKNOWN}<//>`}
-      <${Loaded} result=${counted}>
-        ${() => html`<p>It has ${keys}. You can undo this on the page Changes until the history is compacted.</p>`}
-      <//>
-      <${Failure} error=${error} />
+      ${review.content}
     <//>`;
 }

@@ -1,16 +1,22 @@
-import { call } from "/api.js";
-import { argument, shown, toText } from "/bytes.js";
-import { useAction } from "/hooks.js";
+import { argument, separatorOption, shown } from "/bytes.js";
+import { useMoment } from "/hooks.js";
+import { DeletePrefixDialog } from "/keys/deletions.js";
 import { Detail } from "/keys/detail.js";
-import { DeletePrefixDialog, EditDialog } from "/keys/edits.js";
+import { EditDialog } from "/keys/edits.js";
 import { Matches } from "/keys/matches.js";
 import { Tree } from "/keys/tree.js";
-import { Card, Filter, Page } from "/parts/frame.js";
+import { Card, Choice, Filter, Page, Separator } from "/parts/frame.js";
 import { Empty, Failure, Notice } from "/parts/states.js";
 import { go, link } from "/route.js";
 import { html, useState } from "/preact.js";
 
-function Folder({ name, onDelete }) {
+const SCOPES = [
+  ["", "Key names"],
+  ["values", "Values"],
+  ["deleted", "Deleted keys"],
+];
+
+function Folder({ name, separator, onDelete }) {
   return html`
     <${Card}>
       <div class="title">
@@ -19,58 +25,59 @@ function Folder({ name, onDelete }) {
       </div>
       <p class="facts">
         <a href=${link("changes", { prefix: name })}>Its changes</a>
-        <a href=${link("space", { prefix: name })}>Its space</a>
-        <a href=${link("keys", { root: name })}>Show only this folder</a>
+        <a href=${link("space", { prefix: name, separator })}>Its space</a>
+        <a href=${link("keys", { root: name, scope: "deleted" })}>Its deleted keys</a>
+        <a href=${link("keys", { root: name, separator })}>Show only this folder</a>
       </p>
     <//>`;
 }
 
-function commandOf({ key, folder, at }) {
+function commandOf({ key, folder, at, separator }) {
   if (key) {
     return `lattice history ${argument(key)}${at ? ` --revision ${at}` : ""}`;
   }
-  return `lattice du ${folder ? `${argument(folder)} ` : ""}--depth 1`;
+  return `lattice du ${folder ? `${argument(folder)} ` : ""}--depth 1${separatorOption(separator)}`;
 }
 
 export function Keys({ params, writable }) {
-  const { key, folder, root = "", search = "" } = params;
+  const { key, folder, root = "", search = "", separator = "/" } = params;
+  const [scope, scopeName] = SCOPES.find(([name]) => name === params.scope) ?? SCOPES[0];
   const at = /^\d+$/.test(params.at) ? params.at : "";
   const [loads, setLoads] = useState(0);
   // A dialog keeps its own prefix, because the Back button changes the URL while it is open.
   const [dialog, setDialog] = useState(null);
-  const moment = useAction();
-  const [asked, setAsked] = useState("");
   const editable = writable && !at;
   const change = (changed) => go("keys", { ...params, ...changed });
   const select = (entry) => change({ key: entry.folder ? "" : entry.name, folder: entry.folder ? entry.name : "" });
   const reload = () => setLoads((last) => last + 1);
-  const travel = (text) => {
-    setAsked(location.hash);
-    moment.run(async () => change({ at: text && (await call("moment", { text: toText(text) })).revision }));
-  };
+  const moment = useMoment((revision) => change({ at: revision }));
   const created = (name) => {
     change({ key: name, folder: "" });
     reload();
   };
   const tools = html`
-    <${Filter} label="Search key names" value=${search} onApply=${(text) => change({ search: text })} />
-    <${Filter} label="As of revision or time" value=${at} onApply=${travel} />
+    <${Choice} label="Search in" options=${SCOPES} value=${scope} onApply=${(next) => change({ scope: next })} />
+    <${Filter} label="Search ${scopeName.toLowerCase()}" value=${search} onApply=${(text) => change({ search: text })} />
+    <${Filter} label="As of revision or time" value=${at} onApply=${moment.travel} />
     <button type="button" onClick=${reload}>Reload</button>
     ${editable && html`<button type="button" class="primary" onClick=${() => setDialog({ create: folder ?? root })}>New key</button>`}`;
-  const List = search ? Matches : Tree;
+  const List = search || scope === "deleted" ? Matches : Tree;
   const close = () => setDialog(null);
   return html`
-    <${Page} title="Keys" tools=${tools} command=${commandOf({ key, folder, at })}>
-      <${Failure} error=${asked === location.hash && moment.error} />
+    <${Page} title="Keys" tools=${tools} command=${commandOf({ key, folder, at, separator })}>
+      <${Failure} error=${moment.error} />
       ${at && html`<${Notice} tone="accent">You see the keys as of revision ${at}. <a href=${link("keys", { ...params, at: "" })}>Back to now</a><//>`}
       <div class="browser">
         <${Card}>
-          <div class="root"><${Filter} label="Only this prefix" value=${root} onApply=${(next) => change({ root: next })} /></div>
-          <${List} key=${JSON.stringify([root, at, search])} root=${root} at=${at} text=${search} loads=${loads} selected=${key ?? folder} onSelect=${select} />
+          <div class="root">
+            <${Filter} label="Only this prefix" value=${root} onApply=${(next) => change({ root: next })} />
+            <${Separator} value=${separator} onApply=${(next) => change({ separator: next, folder: "" })} />
+          </div>
+          <${List} key=${JSON.stringify([root, at, search, scope, separator])} scope=${scope} separator=${separator} root=${root} at=${at} text=${search} loads=${loads} selected=${key ?? folder} onSelect=${select} />
         <//>
         <div class="stack">
           ${key && html`<${Detail} key="${at} ${key}" name=${key} at=${at} loads=${loads} editable=${editable} onChanged=${reload} />`}
-          ${!key && folder && html`<${Folder} name=${folder} onDelete=${editable && (() => setDialog({ prefix: folder }))} />`}
+          ${!key && folder && html`<${Folder} name=${folder} separator=${separator} onDelete=${editable && (() => setDialog({ prefix: folder }))} />`}
           ${!key && !folder && html`<${Card}><${Empty} title="Choose a key">Its value and its history appear here. The arrow keys move through the tree.<//><//>`}
         </div>
       </div>

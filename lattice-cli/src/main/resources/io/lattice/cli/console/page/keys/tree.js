@@ -2,17 +2,23 @@ import { fullPage } from "/api.js";
 import { foldersOf, toWire } from "/bytes.js";
 import { keyCount, number } from "/format.js";
 import { Rows, rowOf } from "/keys/rows.js";
-import { Empty, Failure, Loading } from "/parts/states.js";
+import { Empty, Failure, Loading, PossiblyStale } from "/parts/states.js";
 import { html, useEffect, useRef, useState } from "/preact.js";
 
 const PAGE_ENTRIES = 200;
 
 /** Holds the pages that were loaded of each folder. Later pages read the revision of the first. */
-function useFolders(at) {
+function useFolders(at, separator) {
   const [folders, setFolders] = useState(new Map());
   const latest = useRef(new Map());
   const load = async (prefix, before) => {
-    const request = { prefix: toWire(prefix), revision: at || 0, limit: PAGE_ENTRIES, from: before?.next };
+    const request = {
+      prefix: toWire(prefix),
+      separator: toWire(separator),
+      revision: at || 0,
+      limit: PAGE_ENTRIES,
+      from: before?.next,
+    };
     const update = (folder) => {
       if (latest.current.get(prefix) === request) {
         setFolders((all) => new Map(all).set(prefix, { ...all.get(prefix), ...folder }));
@@ -23,7 +29,13 @@ function useFolders(at) {
     try {
       const page = await fullPage("browse", "entries", request);
       const entries = [...(before?.entries ?? []), ...page.entries];
-      update({ entries, next: page.next, total: page.total ?? before.total, loading: false });
+      update({
+        entries,
+        next: page.next,
+        revisions: before?.revisions ?? page.revisions,
+        total: page.total ?? before.total,
+        loading: false,
+      });
     } catch (error) {
       update({ error, loading: false });
     }
@@ -49,10 +61,10 @@ function lastRow(prefix, folder, level, load) {
   return folder.next ? [{ ...row, label: "Show more", tone: "accent", action: () => load(prefix, folder) }] : [];
 }
 
-export function Tree({ root, at, loads, selected, onSelect }) {
-  const { folders, load, forget, forgetAll, isKnown } = useFolders(at);
+export function Tree({ root, at, separator, loads, selected, onSelect }) {
+  const { folders, load, forget, forgetAll, isKnown } = useFolders(at, separator);
   const [open, setOpen] = useState([]);
-  const parents = foldersOf(selected?.slice(0, -1) ?? "").filter(
+  const parents = foldersOf(selected?.slice(0, -1) ?? "", separator).filter(
     (name) => name.length > root.length && name.startsWith(root),
   );
   useEffect(() => setOpen((before) => [...new Set([...before, ...parents])]), [selected]);
@@ -79,10 +91,13 @@ export function Tree({ root, at, loads, selected, onSelect }) {
     return top?.error ? html`<${Failure} error=${top.error} retry=${() => load(root)} />` : html`<${Loading} />`;
   }
   const rows = rowsOf(root, 1);
+  const revisions = [root, ...open].map((name) => folders.get(name)?.revisions).find((read) => read?.possibly_stale);
+  const warning = html`<${PossiblyStale} revisions=${revisions} brief />`;
   if (rows.length === 0) {
-    return html`<${Empty} title="No keys">${root ? "No key has this prefix." : "This tenant is empty."}<//>`;
+    return html`${warning}<${Empty} title="No keys">${root ? "No key has this prefix." : "This tenant is empty."}<//>`;
   }
   return html`
+    ${warning}
     <${Rows} label="Keys" rows=${rows} selected=${selected} onSelect=${onSelect} onToggle=${toggle} />
     <footer>${keyCount(top.total)} ${number(top.total.keys) === 1 ? "key" : "keys"}</footer>`;
 }

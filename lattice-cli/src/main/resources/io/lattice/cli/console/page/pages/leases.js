@@ -3,7 +3,7 @@ import { fromWire, shown } from "/bytes.js";
 import { count, duration, keyCount, leaseId, number } from "/format.js";
 import { useLoad } from "/hooks.js";
 import { Bar, Card, KeyLink, Page, Table } from "/parts/frame.js";
-import { Empty, Loaded } from "/parts/states.js";
+import { Empty, Loaded, Notice } from "/parts/states.js";
 import { link } from "/route.js";
 import { html } from "/preact.js";
 
@@ -60,6 +60,7 @@ export function Leases({ params: { from } }) {
     const claims = claimsOf(leases);
     const table = html`<${Table} label="Leases" columns=${LEASES} rows=${leases} />`;
     return html`
+      ${leases.some((lease) => lease.more_locks) && html`<${Notice} tone="warn">Some leases have too many keys to list all of their locks.<//>`}
       ${claims.length > 0 && html`<${Card} title="Locks and elections" aside="Of the leases below"><${Table} label="Locks" columns=${CLAIMS} rows=${claims} /><//>`}
       <${Card} title="Leases" aside="${count(leases.length)} of ${count(total)}">
         ${leases.length ? table : html`<${Empty} title="No leases">A lease deletes its keys unless its client keeps renewing it.<//>`}

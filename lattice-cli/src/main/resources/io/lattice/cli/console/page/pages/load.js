@@ -1,26 +1,53 @@
 import { call } from "/api.js";
-import { number, rate, size } from "/format.js";
+import { duration, number, rate, size } from "/format.js";
 import { useLoad } from "/hooks.js";
-import { Bar, Card, Figures, Page, Table } from "/parts/frame.js";
+import { average } from "/pages/rates.js";
+import { Bar, Card, Choice, Figures, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded, Loading, Missing } from "/parts/states.js";
-import { link } from "/route.js";
+import { go, link } from "/route.js";
 import { html } from "/preact.js";
 
 const DIMENSIONS = ["Client", "Connection", "User", "Prefix", "Tenant", "Method"];
 const ROWS_MAX = 100;
+const KEPT_SECONDS = 300;
+const PERIODS = [
+  ["1", "Last sample"],
+  ["", "Last minute"],
+  [String(KEPT_SECONDS), "Last 5 minutes"],
+];
+const MEASURES = [
+  { title: "Calls/s", field: "calls_per_second", print: rate },
+  { title: "Writes/s", field: "writes_per_second", print: rate },
+  { title: "In/s", field: "received_bytes_per_second", print: size },
+  { title: "Out/s", field: "sent_bytes_per_second", print: size },
+  { title: "Events/s", field: "events_per_second", print: rate },
+  { title: "Errors/s", field: "errors_per_second", print: rate },
+  { title: "Refused/s", field: "refused_per_second", print: rate },
+  { title: "Mean ms", field: "mean_millis", print: rate },
+  { title: "Slowest ms", field: "slowest_millis", print: rate },
+];
 
-function Rates({ view, title }) {
+const within = (samples, seconds, now) => samples.filter(({ at }) => now - at < seconds * 1000);
+
+async function poll(by, signal, previous) {
+  const view = { ...(await call("load", { by }, { signal })), at: performance.now() };
+  const kept = within(previous?.samples ?? [], KEPT_SECONDS, view.at);
+  return { at: view.at, missing: view.missing, samples: view.seconds ? [...kept, view] : kept };
+}
+
+function Rates({ view, title, params }) {
   const { total } = view;
-  const share = (row) => number(row.calls_per_second) / total.calls_per_second;
+  const order = (MEASURES.find(({ field }) => field === params.sort) ?? MEASURES[0]).field;
+  const rows = view.rows.toSorted((a, b) => number(b[order]) - number(a[order])).slice(0, ROWS_MAX);
+  const whole = Math.max(number(total[order]), number(rows[0]?.[order]));
   const columns = [
-    { title, kind: "wide", cell: (row) => html`<code>${row.name}</code><${Bar} share=${share(row)} />` },
-    { title: "Calls/s", kind: "number", cell: (row) => html`<b>${rate(row.calls_per_second)}</b>` },
-    { title: "Writes/s", kind: "number", cell: (row) => rate(row.writes_per_second) },
-    { title: "In/s", kind: "number", cell: (row) => size(row.received_bytes_per_second) },
-    { title: "Out/s", kind: "number", cell: (row) => size(row.sent_bytes_per_second) },
-    { title: "Events/s", kind: "number", cell: (row) => rate(row.events_per_second) },
-    { title: "Errors/s", kind: "number", cell: (row) => rate(row.errors_per_second) },
-    { title: "Mean ms", kind: "number", cell: (row) => rate(row.mean_millis) },
+    { title, kind: "wide", cell: (row) => html`<code>${row.name}</code><${Bar} share=${row[order] / whole} />` },
+    ...MEASURES.map(({ title: heading, field, print }) => ({
+      title: html`<a href=${link("load", { ...params, sort: field })}>${heading}</a>`,
+      kind: "number",
+      sorted: field === order,
+      cell: (row) => (field === order ? html`<b>${print(row[field])}</b>` : print(row[field])),
+    })),
   ];
   const figures = [
     ["Calls per second", rate(total.calls_per_second)],
@@ -28,27 +55,30 @@ function Rates({ view, title }) {
     ["Sent per second", size(total.sent_bytes_per_second)],
     ["Errors per second", rate(total.errors_per_second)],
   ];
-  const table = view.rows && html`<${Table} label="Load" columns=${columns} rows=${view.rows.slice(0, ROWS_MAX)} />`;
   return html`
     <${Figures} items=${figures} />
-    <${Card} title="Busiest first" aside="On ${view.nodes.join(", ")}">
-      ${table ?? html`<${Empty} title="No calls">Nobody has called the cluster in the last seconds.<//>`}
+    <${Card} title="Busiest first" aside="On ${view.nodes.join(", ")}, over ${duration(view.seconds)}">
+      ${rows.length > 0 ? html`<${Table} label="Load" columns=${columns} rows=${rows} />` : html`<${Empty} title="No calls">Nobody has called the cluster in this time.<//>`}
     <//>`;
 }
 
 export function Load({ params }) {
   const title = DIMENSIONS.find((name) => name.toLowerCase() === params.by) ?? DIMENSIONS[0];
   const by = title.toLowerCase();
-  const result = useLoad((signal) => call("load", { by }, { signal }), [by], 2000);
-  const choices = html`
+  const result = useLoad((signal, previous) => poll(by, signal, previous), [by], 2000);
+  const tools = html`
     <nav class="choices" aria-label="Group by">
-      ${DIMENSIONS.map((name) => html`<a href=${link("load", { by: name.toLowerCase() })} aria-current=${name === title ? "true" : null}>${name}</a>`)}
-    </nav>`;
-  const content = (view) => html`
-    <${Missing} nodes=${view.missing} />
-    ${view.seconds ? html`<${Rates} view=${view} title=${title} />` : html`<${Loading}>Measuring…<//>`}`;
+      ${DIMENSIONS.map((name) => html`<a href=${link("load", { ...params, by: name.toLowerCase() })} aria-current=${name === title ? "true" : null}>${name}</a>`)}
+    </nav>
+    <${Choice} label="Period" options=${PERIODS} value=${params.seconds} onApply=${(seconds) => go("load", { ...params, seconds })} />`;
+  const content = ({ at, missing, samples }) => {
+    const chosen = within(samples, number(params.seconds) || 60, at);
+    return html`
+      <${Missing} nodes=${missing} />
+      ${chosen.length > 0 ? html`<${Rates} view=${average(chosen)} title=${title} params=${params} />` : html`<${Loading}>Measuring…<//>`}`;
+  };
   return html`
-    <${Page} title="Load" about="Who calls the cluster now. Nodes count only while somebody looks." tools=${choices} command="lattice top --by ${by}">
+    <${Page} title="Load" about="Who calls the cluster. Nodes count only while somebody looks." tools=${tools} command="lattice top --by ${by}">
       <${Loaded} result=${result}>${content}<//>
     <//>`;
 }

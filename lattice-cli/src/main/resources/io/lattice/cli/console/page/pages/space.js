@@ -1,11 +1,11 @@
 import { call } from "/api.js";
-import { argument, foldersOf, fromWire, shown, toWire } from "/bytes.js";
+import { argument, foldersOf, fromWire, separatorOption, shown, toWire } from "/bytes.js";
 import { count, number, sentence, size } from "/format.js";
 import { useLoad } from "/hooks.js";
-import { Bar, Card, Figures, KeyLink, Page, Table } from "/parts/frame.js";
+import { Bar, Card, Figures, KeyLink, Page, Separator, Table } from "/parts/frame.js";
 import { Empty, Loaded, Notice } from "/parts/states.js";
 import { Treemap } from "/parts/treemap.js";
-import { link } from "/route.js";
+import { go, link } from "/route.js";
 import { html, useState } from "/preact.js";
 
 const DEPTH = 2;
@@ -14,7 +14,7 @@ const KEYS_MAX = 8;
 
 const bytesOf = (usage) => number(usage.live_bytes) + number(usage.history_bytes);
 
-function rowsOf(view, prefix) {
+function rowsOf(view, prefix, separator) {
   const rows = (view.prefixes ?? []).map(({ usage }) => {
     const name = fromWire(usage.prefix);
     const own = name === prefix;
@@ -22,16 +22,16 @@ function rowsOf(view, prefix) {
     return {
       ...usage,
       label: own ? ownLabel : shown(name.slice(prefix.length)),
-      href: own ? null : link("space", { prefix: name }),
+      href: own ? null : link("space", { prefix: name, separator }),
     };
   });
   return view.rest ? [...rows, { ...view.rest, label: "(other prefixes)" }] : rows;
 }
 
-function tilesOf(rows) {
+function tilesOf(rows, separator) {
   const tiles = rows.slice(0, TILES_MAX).map((row) => ({
     ...row,
-    short: row.label.split(/(?<=.\/)/).at(-1),
+    short: row.label.slice(foldersOf(row.label.slice(0, -1), separator).at(-1)?.length),
     weight: bytesOf(row),
     note: size(bytesOf(row)),
     share: number(row.history_bytes) / bytesOf(row),
@@ -42,14 +42,14 @@ function tilesOf(rows) {
   );
 }
 
-function Path({ prefix }) {
-  const folders = [...new Set([...foldersOf(prefix), prefix])].filter(Boolean);
+function Path({ prefix, separator }) {
+  const folders = [...new Set([...foldersOf(prefix, separator), prefix])].filter(Boolean);
   return html`
     <nav class="path" aria-label="Folders">
-      <a href=${link("space")}>All keys</a>
+      <a href=${link("space", { separator })}>All keys</a>
       ${folders.map(
         (folder, index) =>
-          html`<a href=${link("space", { prefix: folder })}>${shown(folder.slice(folders[index - 1]?.length))}</a>`,
+          html`<a href=${link("space", { prefix: folder, separator })}>${shown(folder.slice(folders[index - 1]?.length))}</a>`,
       )}
     </nav>`;
 }
@@ -65,12 +65,13 @@ function TopKeys({ title, heading, keys, amount }) {
     <//>`;
 }
 
-function Usage({ view, prefix }) {
-  const rows = rowsOf(view, prefix);
+function Usage({ view, prefix, separator }) {
+  const rows = rowsOf(view, prefix, separator);
   if (rows.length === 0) {
     return html`<${Card}><${Empty} title="Nothing is stored here">There are no keys with this prefix, and no history.<//><//>`;
   }
   const { total } = view;
+  const colons = separator === "/" && view.largest?.some(({ key }) => /^[^/]+:[^/]*$/.test(fromWire(key)));
   const columns = [
     { title: "Prefix", kind: "wide", cell: (row) => html`<a class="key" href=${row.href}>${row.label}</a>` },
     { title: "Share", cell: (row) => html`<${Bar} share=${bytesOf(row) / bytesOf(total)} />` },
@@ -87,9 +88,10 @@ function Usage({ view, prefix }) {
   ];
   return html`
     ${view.approximate && html`<${Notice} tone="warn">The sums are approximate, because of a compaction or very many prefixes.<//>`}
+    ${colons && html`<${Notice} tone="accent">Some keys have colons instead of slashes. <a href=${link("space", { prefix, separator: ":" })}>Split at colons</a><//>`}
     <${Figures} items=${figures} />
     <${Card} title="By prefix" aside="At revision ${view.revision}. The hatched part is history.">
-      <${Treemap} items=${tilesOf(rows)} />
+      <${Treemap} items=${tilesOf(rows, separator)} />
       <${Table} label="Prefixes" columns=${columns} rows=${rows} />
     <//>
     <div class="pair">
@@ -98,27 +100,34 @@ function Usage({ view, prefix }) {
     </div>`;
 }
 
-function Scan({ prefix }) {
+function Scan({ prefix, separator }) {
   const [progress, setProgress] = useState({});
   const result = useLoad(
-    (signal) => call("space", { prefix: toWire(prefix), depth: DEPTH }, { signal, onMessage: setProgress }),
+    (signal) =>
+      call(
+        "space",
+        { prefix: toWire(prefix), separator: toWire(separator), depth: DEPTH },
+        { signal, onMessage: setProgress },
+      ),
     [],
   );
   const loading = html`
     <p class="state" role="status">${sentence(progress.step ?? "measuring")}.. <${Bar} share=${progress.percent / 100} /></p>`;
-  return html`<${Loaded} result=${result} loading=${loading}>${(data) => html`<${Usage} view=${data.result} prefix=${prefix} />`}<//>`;
+  return html`<${Loaded} result=${result} loading=${loading}>${(data) => html`<${Usage} view=${data.result} separator=${separator} prefix=${prefix} />`}<//>`;
 }
 
-export function Space({ params: { prefix = "" } }) {
+export function Space({ params: { prefix = "", separator = "/" } }) {
   const [scans, setScans] = useState(0);
   return html`
     <${Page}
       title="Space"
       about="Keys and values as clients wrote them. A compaction frees the history."
-      tools=${html`<button type="button" onClick=${() => setScans(scans + 1)}>Measure again</button>`}
-      command="lattice du ${prefix && argument(prefix)}"
+      tools=${html`
+        <${Separator} value=${separator} onApply=${(next) => go("space", { prefix, separator: next })} />
+        <button type="button" onClick=${() => setScans(scans + 1)}>Measure again</button>`}
+      command="lattice du${prefix && ` ${argument(prefix)}`}${separatorOption(separator)}"
     >
-      ${prefix && html`<${Path} prefix=${prefix} />`}
-      <${Scan} key="${scans} ${prefix}" prefix=${prefix} />
+      ${prefix && html`<${Path} prefix=${prefix} separator=${separator} />`}
+      <${Scan} key="${scans} ${separator} ${prefix}" separator=${separator} prefix=${prefix} />
     <//>`;
 }

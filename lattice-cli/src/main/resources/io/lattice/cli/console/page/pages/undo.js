@@ -1,9 +1,23 @@
 import { call } from "/api.js";
-import { count, number, plural, sentence } from "/format.js";
+import { capitalized, count, number, plural, sentence } from "/format.js";
 import { useAction, useLoad } from "/hooks.js";
-import { Dialog } from "/parts/frame.js";
+import { Dialog } from "/parts/dialog.js";
 import { Failure, Loaded, Loading, Notice } from "/parts/states.js";
 import { html, useState } from "/preact.js";
+
+const EFFECTS = [
+  ["deletes", "delete", "deleted"],
+  ["restores", "restore", "restored"],
+  ["reverts", "revert", "reverted"],
+];
+
+/** Names what a plan does, such as "delete 2 keys and restore 1 key". */
+function effectOf(plan, past) {
+  const parts = EFFECTS.filter(([field]) => plan[field]).map(
+    ([field, verb, done]) => `${past ? done : verb} ${plural(plan[field], "key")}`,
+  );
+  return new Intl.ListFormat("en-GB").format(parts);
+}
 
 function Part({ part }) {
   const examples = part.examples ?? [];
@@ -16,20 +30,22 @@ function Part({ part }) {
     </div>`;
 }
 
-function Result({ result }) {
+function Result({ plan, result }) {
   const missed = result.missed ? ` ${plural(result.missed, "key")} could not go back.` : "";
-  return html`<${Notice} tone=${missed ? "warn" : "good"}>The undo has written ${plural(result.written, "key")}.${missed}<//>`;
+  const done = result.written === plan.writes ? effectOf(plan, true) : `changed ${plural(result.written, "key")}`;
+  return html`<${Notice} tone=${missed ? "warn" : "good"}>The undo has ${done}.${missed}<//>`;
 }
 
 /** Shows the plan to reverse a revision, and writes it if the user agrees. */
-export function UndoDialog({ revision, prefix, onClose }) {
+export function UndoDialog({ revision, prefix, filtered, onClose }) {
   const [leased, setLeased] = useState(false);
   const query = { revision, prefix, include_leased: leased };
   const plan = useLoad((signal) => call("plan-undo", query, { signal }), [query]);
   const action = useAction();
   const [result, setResult] = useState(null);
   const content = (data) => html`
-    <p>This is the ${data.title}. It writes new revisions, so watchers see the keys return.</p>
+    <p>This is the ${data.title}. ${data.writes ? html`It will <b>${effectOf(data)}</b>. Watchers see that as new changes.` : "It would change nothing."}</p>
+    ${filtered && html`<${Notice} tone="warn">The undo also covers the keys of this revision that your filters hide.<//>`}
     ${data.parts?.map((part) => html`<${Part} part=${part} />`)}
     <p>
       <button type="button" disabled=${action.busy} onClick=${() => setLeased(!leased)}>
@@ -41,12 +57,13 @@ export function UndoDialog({ revision, prefix, onClose }) {
   return html`
     <${Dialog}
       title="Undo revision ${revision}"
-      confirm=${!result && plan.data?.writes && `Write ${plural(plan.data.writes, "key")}`}
+      confirm=${!result && plan.data?.writes && capitalized(effectOf(plan.data))}
+      danger=${Boolean(plan.data?.deletes)}
       busy=${action.busy}
       onConfirm=${() => action.run(async () => setResult(await call("undo", { id: plan.data.id })))}
       onClose=${onClose}
     >
-      ${result ? html`<${Result} result=${result} />` : html`<${Loaded} result=${plan}>${content}<//>`}
+      ${result ? html`<${Result} plan=${plan.data} result=${result} />` : html`<${Loaded} result=${plan}>${content}<//>`}
       ${action.busy && html`<${Loading}>Writing…<//>`}
       <${Failure} error=${action.error} />
     <//>`;

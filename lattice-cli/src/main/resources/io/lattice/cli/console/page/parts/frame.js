@@ -2,7 +2,7 @@
 
 import { fromText, shown, toText } from "/bytes.js";
 import { link } from "/route.js";
-import { html, useEffect, useRef, useState } from "/preact.js";
+import { html, useEffect, useState } from "/preact.js";
 
 function Command({ text }) {
   const [copied, setCopied] = useState("");
@@ -37,12 +37,12 @@ export function Figures({ items }) {
   return html`<dl class="figures">${items.map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>`;
 }
 
-/** A column has a `title` and a function `cell`, and may have the `kind` "number" or "wide". */
+/** A column has a `title` and a function `cell`. It may be `sorted`, and have the `kind` "number" or "wide". */
 export function Table({ label, columns, rows }) {
   return html`
     <div class="scroll" tabindex="0" role="region" aria-label=${label}>
       <table>
-        <thead><tr>${columns.map(({ title, kind }) => html`<th scope="col" class=${kind}>${title}</th>`)}</tr></thead>
+        <thead><tr>${columns.map(({ title, kind, sorted }) => html`<th scope="col" aria-sort=${sorted ? "descending" : null} class=${kind}>${title}</th>`)}</tr></thead>
         <tbody>
           ${rows.map((row) => html`<tr>${columns.map(({ cell, kind }) => html`<td class=${kind}>${cell(row)}</td>`)}</tr>`)}
         </tbody>
@@ -80,23 +80,16 @@ export function Filter({ label, value = "", onApply }) {
     </form>`;
 }
 
-/** A modal dialog with a button that confirms, unless `confirm` is absent. */
-export function Dialog({ title, confirm, danger, busy, onConfirm, onClose, children }) {
-  const dialog = useRef();
-  useEffect(() => dialog.current.showModal(), []);
-  const submit = (event) => {
-    event.preventDefault();
-    onConfirm();
-  };
+/** A menu. Each option is a pair of a value and its text. */
+export function Choice({ label, options, value = "", onApply }) {
   return html`
-    <dialog ref=${dialog} onClose=${onClose} aria-label=${title}>
-      <form class="stack" onSubmit=${submit}>
-        <h2>${title}</h2>
-        ${children}
-        <div class="buttons">
-          <button type="button" onClick=${() => dialog.current.close()}>${confirm ? "Cancel" : "Close"}</button>
-          ${confirm && html`<button type="submit" class=${danger ? "danger" : "primary"} disabled=${busy}>${confirm}</button>`}
-        </div>
-      </form>
-    </dialog>`;
+    <select aria-label=${label} title=${label} value=${value} onChange=${(event) => onApply(event.target.value)}>
+      ${options.map(([option, text]) => html`<option value=${option}>${text}</option>`)}
+    </select>`;
+}
+
+/** Chooses the character that ends a folder. */
+export function Separator({ value, onApply }) {
+  const options = [...new Set([..."/:._|", value])].map((mark) => [mark, `Split at ${shown(mark)}`]);
+  return html`<${Choice} label="Separator" options=${options} value=${value} onApply=${onApply} />`;
 }

@@ -50,6 +50,15 @@ export function Loaded({ result, loading, children }) {
     <div class="stack ${error ? "stale" : ""}">${children(data)}</div>`;
 }
 
+/** Warns if some ScanRevisions come from a node without a majority. */
+export function PossiblyStale({ revisions, brief }) {
+  const reason = `No majority has confirmed this, and the node's copy ends at revision ${revisions?.latest}.`;
+  return (
+    revisions?.possibly_stale &&
+    html`<${Notice} tone="warn"><b title=${reason}>Possibly stale.</b> ${!brief && reason}<//>`
+  );
+}
+
 /** Names the nodes whose figures a view lacks. */
 export function Missing({ nodes }) {
   return nodes && html`<${Notice} tone="warn">These nodes are not included: ${nodes.join("; ")}.<//>`;
