@@ -36,6 +36,7 @@ import io.lattice.proto.inspect.LeasesRequest;
 import io.lattice.proto.inspect.LeasesResponse;
 import io.lattice.proto.inspect.SearchRequest;
 import io.lattice.proto.inspect.UsageRequest;
+import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
@@ -108,6 +109,9 @@ final class ConsoleCalls {
                             space(parse(json, UsageRequest.newBuilder()).build(), responses);
                     case "load" -> load(parse(json, LoadQuery.newBuilder()).getBy());
                     case "watchers" -> WatchStreams.of(nodes);
+                    case "renewers" ->
+                            WatchStreams.renewers(
+                                    nodes, parse(json, WatchersRequest.newBuilder()).build());
                     case "preview" ->
                             edits().preview(parse(json, PreviewQuery.newBuilder()).build());
                     case "edit" -> edits().edit(parse(json, KeyEdit.newBuilder()).build());

@@ -20,8 +20,18 @@ public final class WatchStreams {
     ///
     /// @throws IOException if the cluster refuses the call
     public static WatchersView of(Nodes nodes) throws IOException {
-        List<Nodes.Answer<WatchersResponse>> answers =
-                nodes.askAll(nodes.routes(), (_, stub) -> pages(stub));
+        return joined(nodes, nodes.askAll(nodes.routes(), (_, stub) -> pages(stub)));
+    }
+
+    /// Asks the same nodes which clients renew the leases of a request.
+    public static WatchersView renewers(Nodes nodes, WatchersRequest request) throws IOException {
+        WatchersRequest noStreams = request.toBuilder().setFrom(Long.MAX_VALUE).build();
+        return joined(
+                nodes, nodes.askAll(nodes.routes(), (_, stub) -> stub.watchers(noStreams)));
+    }
+
+    private static WatchersView joined(Nodes nodes, List<Nodes.Answer<WatchersResponse>> answers)
+            throws IOException {
         Nodes.requireAccepted(answers);
         Map<String, WatchersResponse> byNode = new TreeMap<>();
         for (Nodes.Answer<WatchersResponse> answer : answers) {

@@ -28,6 +28,7 @@ private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
 private final Source own;
 private final LoadMeter load;
+private final LeaseRenewers renewers;
 private final LiveTenants tenants;
 private final GroupCalls nodes;
 
@@ -38,9 +39,10 @@ WatchersResponse watchers(Tenant tenant, WatchersRequest request) throws Interru
 NodeReport report(Viewer viewer, NodeReportRequest request) throws InterruptedException;
 }
 
-public ViewExchange(Source own, LoadMeter load, LiveTenants tenants, GroupCalls nodes) {
+public ViewExchange(Source own, LoadMeter load, LeaseRenewers renewers, LiveTenants tenants, GroupCalls nodes) {
 this.own = own;
 this.load = load;
+this.renewers = renewers;
 this.tenants = tenants;
 this.nodes = nodes;
 }
@@ -79,7 +81,7 @@ return describe(new Viewer(tenant, Administration.Rank.valueOf(request.getRank()
 private ViewReply describe(Viewer viewer, ViewRequest request) throws InterruptedException {
 ViewReply.Builder reply = ViewReply.newBuilder();
 return switch (request.getRequestCase()) {
-case WATCHERS -> reply.setWatchers(own.watchers(viewer.tenant(), request.getWatchers())).build();
+case WATCHERS -> reply.setWatchers(renewers.addTo(own.watchers(viewer.tenant(), request.getWatchers()), viewer.tenant(), request.getWatchers())).build();
 case LOAD -> reply.setLoad(load.read(viewer, request.getLoad())).build();
 case STATUS -> reply.setStatus(own.report(viewer, request.getStatus())).build();
 case REQUEST_NOT_SET -> throw Status.UNIMPLEMENTED.asRuntimeException();

@@ -11,6 +11,7 @@ import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -280,15 +281,21 @@ class ConsoleTasksTest {
     }
 
     @Test
-    void aLockIsListedBehindOtherKeysAndWithADecimalId() throws IOException {
+    void aLockIsListedBehindOtherKeysAndWithADecimalIdAndItsClient() throws Exception {
         long lease = grant();
         for (int i = 0; i < 5; i++) {
             putLeased("/jobs/a" + i, lease);
         }
         putLeased("/jobs/nightly/" + lease, lease);
 
+        var renewals = LeaseGrpc.newBlockingV2Stub(data.client().channel()).leaseKeepAlive();
+        renewals.write(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+
         open("leases");
 
-        browser.see("/jobs/nightly");
+        browser.see("/jobs/nightly", "127.0.0.1:");
+        shoot("holder");
+        renewals.cancel("the client stops", null);
+        browser.awaitGone("127.0.0.1:");
     }
 }

@@ -35,12 +35,14 @@ import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.inspect.BrowseRequest;
 import io.lattice.proto.inspect.ChangesRequest;
 import io.lattice.proto.inspect.HistoryRequest;
 import io.lattice.proto.inspect.HistoryResponse;
 import io.lattice.proto.inspect.InspectGrpc;
+import io.lattice.proto.inspect.LeaseRenewer;
 import io.lattice.proto.inspect.LeasesRequest;
 import io.lattice.proto.inspect.LoadRequest;
 import io.lattice.proto.inspect.LoadResponse;
@@ -144,6 +146,21 @@ class InspectAccessTest {
                         .getToken());
         return ClientInterceptors.intercept(
                 acme, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    @Test
+    void onlyItsOwnTenantLearnsWhoRenewsALease() throws Exception {
+        var renewals = LeaseGrpc.newBlockingV2Stub(as("root")).leaseKeepAlive();
+        renewals.write(LeaseKeepAliveRequest.newBuilder().setID(7).build());
+        assertThat(renewals.read().getTTL()).isPositive();
+        WatchersRequest request = WatchersRequest.newBuilder().addLeases(7).build();
+
+        assertThat(InspectGrpc.newBlockingStub(as("root")).watchers(request).getRenewersList())
+                .map(LeaseRenewer::getClient)
+                .containsExactly("acme");
+        assertThat(InspectGrpc.newBlockingStub(rival).watchers(request).getRenewersList())
+                .isEmpty();
+        renewals.cancel("the test is over", null);
     }
 
     /// Merges the pages of a scan, because a busy node may end a page after any step.

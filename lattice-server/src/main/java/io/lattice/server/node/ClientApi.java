@@ -17,6 +17,7 @@ import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.ListeningSocket;
+import io.lattice.gateway.inspect.LeaseRenewers;
 import io.lattice.gateway.inspect.LoadMeter;
 import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.routing.TenantRouter;
@@ -26,6 +27,7 @@ import io.lattice.gateway.rpc.ServiceMethods;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.proto.etcdserverpb.ClusterGrpc;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.raft.connections.OpenFiles;
 import io.lattice.server.config.LatticeConfig;
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// the [GroupApi] of its tenant. Thread-safe.
 final class ClientApi {
     private final HealthStatusManager health = new HealthStatusManager();
+    private final LeaseRenewers renewers = new LeaseRenewers();
     private final NodeContext node;
     private final HostedGroups groups;
     private final NodeTelemetry telemetry;
@@ -83,7 +86,7 @@ private final ViewExchange exchange;
         this.limits = new CallLimits(admission, tenants, node.pools(), node.reads().memory());
         this.load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
 admission.onOverQuota(load::countRefusal);
-this.exchange = new ViewExchange(telemetry.reports(), load, tenants, node.access().adminParts().groups());
+this.exchange = new ViewExchange(telemetry.reports(), load, renewers, tenants, node.access().adminParts().groups());
     }
 
     /// Returns the interceptors of all services, in calling order.
@@ -107,6 +110,7 @@ LifeHeader life = new LifeHeader(node.access().adminParts().groups().life());
         return Stream.concat(
                 EtcdServices.API.stream()
                         .map(router::route)
+                        .map(ServiceMethods.intercepting(LeaseGrpc.SERVICE_NAME, renewers))
                         .map(ServiceMethods.intercepting(InspectGrpc.SERVICE_NAME, views))
                         .map(ServiceMethods.intercepting(ClusterGrpc.SERVICE_NAME, urls)),
                 Stream.of(ServerInterceptors.intercept(health.getHealthService(), life)));

@@ -1,11 +1,11 @@
-import { fullPage } from "/api.js";
-import { fromWire, shown } from "/bytes.js";
+import { call, fullPage } from "/api.js";
+import { fromWire, shown, visible } from "/bytes.js";
 import { count, duration, keyCount, leaseId, number } from "/format.js";
 import { useLoad } from "/hooks.js";
 import { Bar, Card, KeyLink, Page, Table } from "/parts/frame.js";
-import { Empty, Loaded, Notice } from "/parts/states.js";
+import { Empty, Failure, Loaded, Notice } from "/parts/states.js";
 import { link } from "/route.js";
-import { html } from "/preact.js";
+import { html, useRef } from "/preact.js";
 
 const PAGE_LEASES = 200;
 
@@ -19,6 +19,13 @@ function Standing({ claim }) {
   return html`<span class="badge ${holds ? "good" : ""}">${holds ? "holds it" : `waits behind ${keyCount(claim.ahead)}`}</span>`;
 }
 
+function Renewers({ lease }) {
+  if (lease.renewers.length === 0) {
+    return html`<small>not known</small>`;
+  }
+  return lease.renewers.map(({ client, address }) => html`<div><code>${visible(client ?? "")} ${address}</code></div>`);
+}
+
 const CLAIMS = [
   {
     title: "Lock or election",
@@ -28,12 +35,14 @@ const CLAIMS = [
   },
   { title: "Lease", cell: (claim) => html`<code>${leaseId(claim.lease.id)}</code>` },
   { title: "Standing", cell: (claim) => html`<${Standing} claim=${claim} />` },
+  { title: "Client", cell: (claim) => html`<${Renewers} lease=${claim.lease} />` },
   { title: "Claims", kind: "number", cell: (claim) => keyCount(claim.claims) },
   { title: "Time left", cell: (claim) => html`<${TimeLeft} lease=${claim.lease} />` },
 ];
 
 const LEASES = [
   { title: "Lease", cell: (lease) => html`<code>${leaseId(lease.id)}</code>` },
+  { title: "Renewed by", cell: (lease) => html`<${Renewers} lease=${lease} />` },
   { title: "TTL", kind: "number", cell: (lease) => duration(lease.ttl_seconds) },
   { title: "Time left", cell: (lease) => html`<${TimeLeft} lease=${lease} />` },
   { title: "Keys", kind: "number", cell: (lease) => keyCount(lease.count) },
@@ -56,10 +65,21 @@ function claimsOf(leases) {
 export function Leases({ params: { from } }) {
   const request = { limit: PAGE_LEASES, from: from && { revision: from } };
   const result = useLoad((signal) => fullPage("leases", "leases", request, { signal }), [from], 2000);
-  const content = ({ leases, total, next }) => {
+  // A node that hangs must not hold up the list, so the clients are polled apart from it.
+  const ids = useRef();
+  ids.current = result.data?.leases.map(({ id }) => id);
+  const clients = useLoad(
+    (signal) => ids.current && call("renewers", { leases: ids.current }, { signal }),
+    [from, Boolean(ids.current)],
+    2000,
+  );
+  const renewers = clients.data?.nodes?.flatMap((node) => node.renewers ?? []) ?? [];
+  const content = ({ leases: listed, total, next }) => {
+    const leases = listed.map((one) => ({ ...one, renewers: renewers.filter(({ lease }) => lease === one.id) }));
     const claims = claimsOf(leases);
     const table = html`<${Table} label="Leases" columns=${LEASES} rows=${leases} />`;
     return html`
+      <${Failure} error=${clients.error} />
       ${leases.some((lease) => lease.more_locks) && html`<${Notice} tone="warn">Some leases have too many keys to list all of their locks.<//>`}
       ${claims.length > 0 && html`<${Card} title="Locks and elections" aside="Of the leases below"><${Table} label="Locks" columns=${CLAIMS} rows=${claims} /><//>`}
       <${Card} title="Leases" aside="${count(leases.length)} of ${count(total)}">
