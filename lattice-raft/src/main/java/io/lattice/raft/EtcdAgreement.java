@@ -2,34 +2,27 @@ package io.lattice.raft;
 
 import com.google.common.net.HostAndPort;
 import io.grpc.Server;
-import io.grpc.netty.NettyServerBuilder;
 import io.lattice.proto.peer.EtcdLogSummary;
 import io.lattice.proto.peer.LogEnd;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.member.EtcdLogs;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
-import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.peer.GroupSender;
 import io.lattice.raft.peer.PeerClients;
-import io.lattice.raft.peer.PeerPort;
 import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.peer.StoredVotes;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.backup.EtcdConversion.Converted;
 import io.lattice.statemachine.backup.EtcdDirectory;
 import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.backup.EtcdOrigin;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,7 +69,7 @@ public final class EtcdAgreement implements AutoCloseable {
         this.etcd = etcd;
         this.own = summary(etcd);
         this.served = own;
-        this.port = serve();
+        this.port = RaftPort.serveProbes(settings, reply -> reply.setEtcdLog(served));
     }
 
     private static EtcdLogSummary summary(EtcdDirectory etcd) {
@@ -92,36 +85,6 @@ public final class EtcdAgreement implements AutoCloseable {
                 .map(EtcdMember::id)
                 .forEach(summary::addVoters);
         return summary.build();
-    }
-
-    private Server serve() throws IOException {
-        NodeSettings node = settings.node();
-        ProbeReply reply =
-                ProbeReply.newBuilder()
-                        .setRaftId(node.nodeId())
-                        .setCluster(node.cluster())
-                        .setClusterId(node.clusterId().toString())
-                        .build();
-        ClosedGroup handler = () -> reply.toBuilder().setEtcdLog(served).build();
-        String host = settings.ratis().bindHost();
-        int number = settings.ratis().bindPort();
-        return new PeerPort(
-                        node.nodeId(),
-                        settings.ratis().moreBinds(),
-                        settings.tls(),
-                        _ -> false,
-                        // No group is open, so no vote is ever stored.
-                        new StoredVotes(_ -> node.walDirectory(), LOG::error),
-                        _ -> handler,
-                        new FurtherServices())
-                .customize(
-                        NettyServerBuilder.forAddress(
-                                host.isEmpty()
-                                        ? new InetSocketAddress(number)
-                                        : new InetSocketAddress(host, number)),
-                        EnumSet.of(GrpcServices.Type.SERVER))
-                .build()
-                .start();
     }
 
     /// Probes the other members until this member can decide.

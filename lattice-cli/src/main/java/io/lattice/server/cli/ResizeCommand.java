@@ -3,6 +3,7 @@ package io.lattice.server.cli;
 import picocli.CommandLine.Mixin;
 import io.lattice.cli.terminal.TransportOptions;
 import com.google.common.base.Strings;
+import com.google.common.primitives.Ints;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.resize.Resize;
 import io.lattice.cli.terminal.AddressParser;
@@ -17,10 +18,12 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
 
 /// Implements `lattice resize`, which adds or removes members until a cluster has the given ones.
 /// The Jobs of the Helm chart run it.
@@ -58,6 +61,7 @@ final class ResizeCommand implements Callable<Integer> {
     @Option(
             names = "--shrink-from",
             paramLabel = "N",
+            converter = FormerSize.class,
             description =
                     "Remove all other members, and add none. N is the size of the cluster so far. If it is no more than"
                             + " the number of peer URLs, nothing is removed, and the cluster need not run.")
@@ -91,7 +95,8 @@ final class ResizeCommand implements Callable<Integer> {
     @Option(
             names = "--user",
             paramLabel = "NAME[:PASSWORD]",
-            description = "A user with the role root, if authentication is enabled.")
+            description =
+                    "A user with the role root, if authentication is enabled (default: ETCDCTL_USER).")
     private @Nullable String user;
 
     @Option(
@@ -102,21 +107,40 @@ final class ResizeCommand implements Callable<Integer> {
 
     @Mixin private TransportOptions transport = new TransportOptions();
 
-ResizeCommand(Map<String, String> environment) {
+/// Reads `--shrink-from`. Kubernetes leaves the reference to a variable in place if the variable
+    /// is not set, and the chart's is not set before the first installation.
+    static final class FormerSize implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            Integer size = Ints.tryParse(text.equals("$(REPLICAS)") ? "0" : text);
+            if (size == null) {
+                throw new TypeConversionException(
+                        "found \"%s\"; allowed a number of members".formatted(text));
+            }
+            return size;
+        }
+    }
+
+    ResizeCommand(Map<String, String> environment) {
         this.environment = environment;
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        PrintWriter out = spec.commandLine().getOut();
+        Integer former = formerSize;
+        if (former != null && former == 0) {
+            // Before the first installation, the certificates and the password may not exist either.
+            out.println("no member runs yet");
+            return Main.DONE;
+        }
         Logging.errorsOnly();
 AddressParser parser = new AddressParser(spec, null, transport.transport(spec.commandLine(), Map.of()));
         // A client's certificates do not say whether the members use TLS among themselves.
         List<URI> wanted = parser.urls("--peer-urls", peerUrls, "http");
         ClusterAddress address =
-                parser.address(endpoints, ca, certificate, key, parser.login(user, password()));
+                parser.address(endpoints, ca, certificate, key, parser.login(user(), password()));
         check(wanted, address.endpoints());
-        PrintWriter out = spec.commandLine().getOut();
-        Integer former = formerSize;
         
         try (Resize resize = new Resize(address, wanted, Duration.ofSeconds(timeoutSeconds), out)) {
             if (former == null) {
@@ -140,10 +164,10 @@ AddressParser parser = new AddressParser(spec, null, transport.transport(spec.co
                     "--endpoints: found %d; allowed %d, one for each peer URL"
                             .formatted(clientUrls.size(), wanted.size()));
         }
-        if (formerSize != null && formerSize < 1) {
-            throw misused("--shrink-from: found %d; allowed 1 or more".formatted(formerSize));
+        if (formerSize != null && formerSize < 0) {
+            throw misused("--shrink-from: found %d; allowed 0 or more".formatted(formerSize));
         }
-        if (password != null && user == null) {
+        if (password != null && user() == null) {
             throw misused("--password needs --user");
         }
         if (beforeRestart && formerSize == null) {
@@ -156,9 +180,14 @@ AddressParser parser = new AddressParser(spec, null, transport.transport(spec.co
         }
     }
 
+    private @Nullable String user() {
+        return user != null ? user : Strings.emptyToNull(environment.get("ETCDCTL_USER"));
+    }
+
     /// Returns the separate password. The variable keeps it out of the list of processes.
     private @Nullable String password() {
-        return password == null && user != null && !user.contains(":")
+        String name = user();
+        return password == null && name != null && !name.contains(":")
                 ? Strings.emptyToNull(environment.get("ETCDCTL_PASSWORD"))
                 : password;
     }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// How `cp`, `migrate` and `resize` connect. Each runs with etcdctl's variables set for another cluster, and
-/// with endpoints that have no scheme.
+/// with endpoints that have no scheme. Only `resize` takes its login from those variables.
 @Tag(Needs.GO)
 class ConnectionOptionsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
@@ -89,10 +89,10 @@ class ConnectionOptionsTest {
         etcdctl.run("user", "add", "root", "--new-user-password=" + PASSWORD).orThrow();
         etcdctl.run("auth", "enable").orThrow();
 
-        assertThat(shrink(cluster, List.of(ca)).err()).contains("the cluster refuses");
         assertThat(shrink(cluster, List.of(ca, "--user=root", "--password=wrong")).err())
                 .contains("the cluster refuses", "authentication failed");
-        // The Jobs of the Helm chart pass the password in the variable.
+        // The Jobs of the Helm chart pass the login in the variables.
+        shrink(cluster, List.of(ca)).orThrow();
         assertThat(shrink(cluster, List.of(ca, "--user=root")).orThrow().out()).contains("done");
         assertThat(etcdctl.run("--user=root:" + PASSWORD, "member", "list").orThrow().out())
                 .hasLineCount(1);

@@ -122,8 +122,50 @@ class ManagedClusterTest {
     }
 
     @Test
+    @Tag("faults")
+    void restoresOnlyIfEveryPeerIsKnownToBeEmpty() throws IOException {
+        run(0, 1, Map.of("LATTICE_BACKUP_TO", directory.resolve("backup").toString()), "start");
+        await(0, "put", "kept", "value");
+        client("", "backup", "now").orThrow();
+
+        restoreIfLost(1);
+        assertThat(node(1).awaitExit(Machines.LIMIT)).isZero();
+        assertThat(node(1).logText()).contains("the cluster is running");
+
+        node(0).kill();
+        restoreIfLost(1);
+        restoreIfLost(0);
+        assertThat(node(0).awaitExit(Machines.LIMIT)).isZero();
+        assertThat(node(0).logText()).contains("this node has data");
+        awaitLog(1, "n0 does not respond");
+        assertThat(directory.resolve("n1/data")).doesNotExist();
+
+        Files.move(directory.resolve("n0"), directory.resolve("lost"));
+        start(0, 2);
+        assertThat(node(1).awaitExit(Machines.LIMIT)).isZero();
+        assertThat(node(1).logText()).contains("restored tenant default at revision 2");
+    }
+
+    @Test
+    @Tag("faults")
+    void enablesAuthenticationOnceAndThenKeepsThePassword() throws IOException {
+        start(0, 1);
+        await(0, "put", "kept", "value");
+        await(0, "user", "add", "root:left-over");
+
+        client("first", "enable-auth").orThrow();
+        client("second", "enable-auth").orThrow();
+
+        assertThat(await(0, "--user=root:first", "get", "kept")).contains("value");
+        assertThat(new Etcdctl(clientUrl(0), null).run("get", "kept").err())
+                .contains("user name is empty");
+    }
+
+    @Test
     void needsNoClusterUnlessItShrinks() {
         assertThat(resize(3, "--shrink-from=3").orThrow().out()).contains("does not shrink");
+        assertThat(resize(3, "--shrink-from=$(REPLICAS)", "--before-restart").orThrow().out())
+                .contains("no member runs yet");
     }
 
     @Test
@@ -133,7 +175,33 @@ class ManagedClusterTest {
                 .contains("whether the cluster has a majority", "done");
     }
 
+    private Command.Result client(String password, String... arguments) {
+        List<String> command = new ArrayList<>(List.of("env", "ETCDCTL_PASSWORD=" + password));
+        command.addAll(Tools.lattice());
+        command.addAll(List.of(arguments));
+        command.add("--endpoints=" + clientUrl(0));
+        return Command.run(Machines.LIMIT, command);
+    }
+
+    private void restoreIfLost(int index) throws IOException {
+        run(
+                index,
+                2,
+                Map.of(),
+                "backup",
+                "restore",
+                "--if-cluster-lost",
+                "--from=" + directory.resolve("backup"),
+                "--data-dir=" + directory.resolve("n" + index + "/data"));
+    }
+
     private void start(int index, int size) throws IOException {
+        run(index, size, Map.of(), "start");
+    }
+
+    /// Starts a command with a node's configuration.
+    private void run(int index, int size, Map<String, String> environment, String... arguments)
+            throws IOException {
         Path file = Files.createDirectories(directory.resolve("n" + index)).resolve("lattice.toml");
         IntFunction<String> peer = i -> "\"n%d=127.0.0.1:%d\"".formatted(i, peerPorts.get(i));
         Files.writeString(
@@ -155,9 +223,10 @@ class ManagedClusterTest {
                                 IntStream.range(0, size).mapToObj(peer).toList(),
                                 clientPorts.get(index)));
         List<String> command = new ArrayList<>(Tools.lattice());
-        command.addAll(List.of("start", "--config", file.toString()));
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("--config", file.toString()));
         Path log = directory.resolve(starts++ + ".log");
-        nodes.put(index, ServerProcess.start("n" + index, command, Map.of(), log));
+        nodes.put(index, ServerProcess.start("n" + index, command, environment, log));
     }
 
     private Command.Result resize(int size, String... options) {

@@ -4,11 +4,9 @@ import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.ClusterSearch;
 import io.lattice.raft.RaftHost;
-import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.server.config.InitialState;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,22 +36,13 @@ public final class JoinedCluster {
     public static LatticeConfig named(LatticeConfig config)
             throws IOException, InterruptedException {
         LatticeConfig.Cluster cluster = config.cluster();
-        List<PeerAddress> others =
-                cluster.peers().stream()
-                        .filter(peer -> !peer.nodeId().equals(cluster.nodeId()))
-                        .map(peer ->
-                                new PeerAddress(
-                                        peer.nodeId(),
-                                        peer.raftAddress().host(),
-                                        peer.raftAddress().port()))
-                        .toList();
         try (TlsReloader certificates = new TlsReloader(TlsReloader.INTERVAL)) {
             NodeTls tls = RaftMapping.tls(cluster, certificates);
             ClusterSearch.Found found =
                     ClusterSearch.run(
                             cluster.nodeId(),
                             cluster.name(),
-                            others,
+                            RaftMapping.otherPeers(cluster),
                             RaftMapping.peerTls(cluster, tls),
                             config.raft().electionTimeoutMax());
             LOG.info("joining the cluster {}", found.cluster());

@@ -86,6 +86,18 @@ final class RaftMapping {
                 .toList();
     }
 
+    /// Returns the configured peers except this node.
+    static List<GroupSettings.PeerAddress> otherPeers(LatticeConfig.Cluster cluster) {
+        return cluster.peers().stream()
+                .filter(peer -> !peer.nodeId().equals(cluster.nodeId()))
+                .map(peer ->
+                        new GroupSettings.PeerAddress(
+                                peer.nodeId(),
+                                peer.raftAddress().host(),
+                                peer.raftAddress().port()))
+                .toList();
+    }
+
     /// Returns the TLS setup between the nodes, or null for plain text.
     ///
     /// @param certificates reloads the TLS files when they change, once it is started

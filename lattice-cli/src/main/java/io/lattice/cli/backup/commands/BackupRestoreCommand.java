@@ -17,6 +17,9 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.catalog.RestoredCatalog;
+import io.lattice.server.config.InitialState;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.node.LostCluster;
 import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.backup.SnapshotFile;
@@ -101,6 +104,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
     private @Nullable Path dataDirectory;
 
     @Option(
+            names = "--if-cluster-lost",
+            description =
+                    "With --data-dir and --config: restore only if neither this node nor any of its peers has data. Run it on every node before each start.")
+    private boolean ifClusterLost;
+
+    @Option(
             names = "--output",
             paramLabel = "FILE",
             description = "Write a snapshot that etcd and Lattice can restore.")
@@ -157,6 +166,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
                 report = intoCluster(into, target, progress);
             } else if (output != null) {
                 report = toFile(output, target, progress);
+            } else if (ifClusterLost) {
+                report = toLostCluster(Objects.requireNonNull(dataDirectory), target, progress);
             } else {
                 report = toDirectory(Objects.requireNonNull(dataDirectory), target, progress);
             }
@@ -179,6 +190,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
         if (dataDirectory == null
                 && (singleGroup || !groups.isEmpty() || (!skipped.isEmpty() && !withoutAccess))) {
             throw misused("--group, --single-group and --skip-tenant go with --data-dir only");
+        }
+        if (ifClusterLost && dataDirectory == null) {
+            throw misused("--if-cluster-lost goes with --data-dir only");
         }
         if (allowOlder && at == null) {
             throw misused("--allow-older goes with --at only");
@@ -211,6 +225,31 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
     private Archive open() throws IOException {
         return source.open(environment).with(options.selection().allowingOlder(allowOlder));
+    }
+
+    private List<String> toLostCluster(Path directory, RestoreTarget target, Progress progress)
+            throws IOException, InterruptedException {
+        LatticeConfig node = source.node(environment);
+        if (node == null
+                || node.cluster().initialState() != InitialState.MANAGED
+                || node.cluster().peers().isEmpty()) {
+            throw misused(
+                    "--if-cluster-lost needs --config with cluster.peers and cluster.initial_state = \"managed\"");
+        }
+        Path own = node.paths().dataDir().toAbsolutePath().normalize();
+        if (!own.equals(directory.toAbsolutePath().normalize())) {
+            throw misused(
+                    "--data-dir: found %s; allowed the node's paths.data_dir, %s"
+                            .formatted(directory, own));
+        }
+        if (DataDirectory.hasData(directory) || DataDirectory.hasData(node.paths().walDir())) {
+            return List.of("nothing is restored, because this node has data");
+        }
+        try (LostCluster lost = new LostCluster(node)) {
+            return lost.confirm(text -> spec.commandLine().getErr().println("lattice: " + text))
+                    ? toDirectory(directory, target, progress)
+                    : List.of("nothing is restored, because the cluster is running");
+        }
     }
 
     private List<String> toDirectory(Path directory, RestoreTarget target, Progress progress)

@@ -10,6 +10,7 @@ import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
+import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -117,10 +118,14 @@ final class BackupSource {
 
     /// Returns the settings of the configuration file, or null if none is named.
     @Nullable BackupConfig configured(Map<String, String> environment) throws IOException {
+        LatticeConfig node = node(environment);
+        return node == null ? null : node.backup();
+    }
+
+    /// Returns the whole configuration, or null if no file is named.
+    @Nullable LatticeConfig node(Map<String, String> environment) throws IOException {
         try {
-            return config == null
-                    ? null
-                    : ConfigLoader.load(config, environment, Map.of()).backup();
+            return config == null ? null : ConfigLoader.load(config, environment, Map.of());
         } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }

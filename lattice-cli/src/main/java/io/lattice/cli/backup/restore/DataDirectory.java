@@ -39,12 +39,22 @@ public final class DataDirectory {
             throw new IOException("--data-dir: " + directory + " is not a directory");
         }
         for (Path entry : FileTrees.list(directory)) {
-            if (!entry.endsWith("lost+found") && !isLeftOver(directory, entry)) {
+            if (isData(directory, entry)) {
                 throw new IOException(
                         "--data-dir: found %s in %s; allowed an empty directory or a new one"
                                 .formatted(entry.getFileName(), directory));
             }
         }
+    }
+
+    /// Returns whether a directory holds more than what a killed restore has left.
+    public static boolean hasData(Path directory) throws IOException {
+        return !Files.notExists(directory)
+                && FileTrees.list(directory).stream().anyMatch(entry -> isData(directory, entry));
+    }
+
+    private static boolean isData(Path directory, Path entry) {
+        return !entry.endsWith("lost+found") && !isLeftOver(directory, entry);
     }
 
     private static boolean isLeftOver(Path directory, Path entry) {

@@ -1,0 +1,125 @@
+package io.lattice.server.cli;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.client.EtcdException;
+import io.lattice.cli.terminal.ClusterConnection;
+import io.lattice.proto.etcdserverpb.AuthEnableRequest;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthStatusRequest;
+import io.lattice.proto.etcdserverpb.AuthUserAddRequest;
+import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
+import io.lattice.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import io.lattice.statemachine.txn.Refusal;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/// Implements `lattice enable-auth`, the startup probe of the Helm chart's members. Several members
+/// may run it at once, and it may be ended and run again at any time.
+@Command(
+        name = "enable-auth",
+        hidden = true,
+        sortOptions = false,
+        description = {
+            "Turn on authentication, and give the user root the password in ETCDCTL_PASSWORD.",
+            "If authentication is on already, it changes nothing."
+        })
+final class EnableAuthCommand implements Callable<Integer> {
+    private static final String ROOT = "root";
+    private static final long CALL_SECONDS = 10;
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long PAUSE_MS = 250;
+
+    private final Map<String, String> environment;
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Mixin private ClusterConnection connection = new ClusterConnection();
+
+    EnableAuthCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        // The command does not log in, so that a changed password keeps no member from starting.
+        Map<String, String> anonymous = new HashMap<>(environment);
+        anonymous.remove("ETCDCTL_USER");
+        String password = anonymous.remove("ETCDCTL_PASSWORD");
+        if (password == null || password.isEmpty()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "ETCDCTL_PASSWORD: found nothing; allowed the password for the user root");
+        }
+        Logging.errorsOnly();
+        try (EtcdClient cluster = new EtcdClient(connection.address(anonymous, null))) {
+            ensureEnabled(cluster, password);
+        }
+        spec.commandLine().getOut().println("lattice: authentication is on");
+        return Main.DONE;
+    }
+
+    private static void ensureEnabled(EtcdClient cluster, String password)
+            throws EtcdException, InterruptedException {
+        long began = System.nanoTime();
+        while (true) {
+            try {
+                if (!send(cluster, auth -> auth.authStatus(AuthStatusRequest.getDefaultInstance()))
+                        .getEnabled()) {
+                    enable(cluster, password);
+                }
+                return;
+            } catch (EtcdException e) {
+                // Only a cluster with authentication refuses a caller in these ways.
+                if (e.is(Refusal.USER_EMPTY)
+                        || e.is(Refusal.USER_NOT_FOUND)
+                        || e.is(Refusal.PERMISSION_DENIED)) {
+                    return;
+                }
+                if (!e.isTransient() || System.nanoTime() - began >= PATIENCE_NANOS) {
+                    throw e;
+                }
+            }
+            cluster.leave();
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+        }
+    }
+
+    private static void enable(EtcdClient cluster, String password) throws EtcdException {
+        try {
+            AuthUserAddRequest user =
+                    AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(password).build();
+            var _ = send(cluster, auth -> auth.userAdd(user));
+        } catch (EtcdException e) {
+            if (!e.is(Refusal.USER_EXISTS)) {
+                throw e;
+            }
+            AuthUserChangePasswordRequest change =
+                    AuthUserChangePasswordRequest.newBuilder()
+                            .setName(ROOT)
+                            .setPassword(password)
+                            .build();
+            var _ = send(cluster, auth -> auth.userChangePassword(change));
+        }
+        AuthUserGrantRoleRequest grant =
+                AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build();
+        var _ = send(cluster, auth -> auth.userGrantRole(grant));
+        var _ = send(cluster, auth -> auth.authEnable(AuthEnableRequest.getDefaultInstance()));
+    }
+
+    private static <T> T send(EtcdClient cluster, Function<AuthGrpc.AuthBlockingStub, T> request)
+            throws EtcdException {
+        return cluster.once(channel ->
+                request.apply(
+                        AuthGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)));
+    }
+}
