@@ -1,19 +1,29 @@
 # The number of members: 1, 3 or 5. Change it with `helm upgrade`, never with `kubectl scale` (docs/kubernetes.md).
+# The value 0 stops all pods, and keeps the members and their volumes.
 replicas: 3
 
 # The image that the project's Dockerfile builds. The default tag is the chart's appVersion.
 image:
-  repository: lattice
+  repository: localhost/lattice
+  # Replaces the registry in the repository. The default is global.imageRegistry.
+  registry: ""
   tag: ""
+  # Pins the image, as in sha256:0123….
+  digest: ""
   pullPolicy: IfNotPresent
+  # global.imagePullSecrets count in addition.
   pullSecrets: []
 
 # Set this to the previous version's feature level when you upgrade, so that `helm rollback` stays possible
 # (docs/upgrade.md). The value -1 holds nothing.
 heldLevel: -1
 
-# The names of the objects begin with this. The default is the release's name.
+# The names of the objects begin with this, and it cannot change. The default is the release's name. For a dependency,
+# it is RELEASE-lattice, or RELEASE-ALIAS.
 name: ""
+# Helm's usual spellings: fullnameOverride is the same as name, and nameOverride gives RELEASE-NAMEOVERRIDE.
+fullnameOverride: ""
+nameOverride: ""
 clusterDomain: cluster.local
 
 # Mutual TLS for clients and between the members. Set secretName or certManager.issuerRef when you install. Without
@@ -25,12 +35,50 @@ tls:
     # An issuer that puts ca.crt into the Secret, such as {name: my-ca, kind: ClusterIssuer}.
     issuerRef: {}
     duration: 2160h
+    # Further names by which clients reach the members, such as that of a load balancer.
+    extraDnsNames: []
+
+# Creates the user root, and turns on authentication before the first member is ready. It needs either rootPassword or
+# existingSecret. Later changes of these values neither change the password nor turn authentication off.
+auth:
+  enabled: false
+  rootPassword: ""
+  existingSecret: ""
+  existingSecretPasswordKey: password
 
 # Each member's volume. Kubernetes does not let an upgrade change these values.
 persistence:
+  # If false, a member loses its data with its pod.
+  enabled: true
   size: 8Gi
-  # The default is the cluster's default class.
+  # The default is global.storageClass, global.defaultStorageClass or the cluster's default class. "-" means no class.
   storageClass: ""
+  accessModes: [ReadWriteOnce]
+  labels: {}
+  annotations: {}
+
+# The Service for clients.
+service:
+  type: ClusterIP
+  port: 2379
+  # With 0, Kubernetes chooses the port.
+  nodePort: 0
+  clusterIP: ""
+  externalTrafficPolicy: ""
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+  labels: {}
+  annotations: {}
+
+# Opens the Raft port to the members only. The lists take entries of a NetworkPolicy's `from`.
+networkPolicy:
+  enabled: false
+  # The default is all pods of the namespace.
+  clientsFrom: []
+  # The default is everyone.
+  metricsFrom: []
+  # Further whole rules.
+  extraIngress: []
 
 # Further keys of config/lattice.toml, such as {limits: {backend_quota_bytes: 4294967296}}.
 config: {}
@@ -39,8 +87,28 @@ config: {}
 # members see its keys as files in /etc/lattice-backup (docs/backup-s3.md).
 backupSecretName: ""
 
+# An existing claim that all members can mount, for a backup to a folder. They see it as /mnt/backup, and the default of
+# config.backup.to becomes /mnt/backup/NAME.
+backupClaimName: ""
+
+# Restores the continuous backup if the volumes of all members are empty. It never replaces data, so it may stay enabled.
+restore:
+  enabled: false
+  # The default is the release's own backup. The S3 settings and the keyring are those in config.
+  from: ""
+  # A time with its zone, such as "2026-12-26T14:05:00Z". The default is the newest point.
+  at: ""
+  # Raises the revision and compacts the history, for clients that remember later revisions. The value 0 does neither.
+  bumpRevision: 1000000000
+  # Further options of `lattice backup restore`, such as --single-group.
+  extraArgs: []
+
 # An existing service account for the members, whose identity may use the backup's bucket.
 serviceAccountName: ""
+# Creates such an account instead.
+serviceAccount:
+  create: false
+  annotations: {}
 
 # Further options for the Java runtime. By default, the heap may take a quarter of the memory limit.
 javaOptions: ""
@@ -53,6 +121,9 @@ resources:
 # learn its new address.
 minReadySeconds: 10
 
+# Keep this above config.admin.shutdown_timeout_ms.
+terminationGracePeriodSeconds: 30
+
 # The Jobs that add and remove members.
 resize:
   # How long an upgrade may take to remove members and to wait until a restart is safe.
@@ -61,8 +132,10 @@ resize:
   # How long new members may take to start and to fetch the data.
   growTimeoutSeconds: 21600
   # A Secret with the keys username and password, with which the Jobs log in if the cluster has users.
-  # The user needs the role root.
+  # The user needs the role root. With auth.enabled, the default is root's own login.
   loginSecretName: ""
+  # These override podAnnotations, for example to keep a service mesh's sidecar out of the Jobs.
+  podAnnotations: {}
   resources:
     requests: {cpu: 50m, memory: 256Mi}
     limits: {memory: 512Mi}
@@ -88,6 +161,22 @@ podSecurityContext:
   fsGroup: 10001
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
+# Overrides the containers' defaults: a read-only root, no capabilities and no privilege escalation.
+containerSecurityContext: {}
+
+# Additions to the members' pods, in Kubernetes' own format. They may contain templates.
+extraEnvVars: []
+extraVolumes: []
+extraVolumeMounts: []
+initContainers: []
+sidecars: []
+# The names of a ConfigMap and a Secret whose keys become variables, such as AWS_ACCESS_KEY_ID.
+extraEnvVarsCM: ""
+extraEnvVarsSecret: ""
+
+# For all objects of the chart. The pods get the labels too.
+commonLabels: {}
+commonAnnotations: {}
 
 podAnnotations: {}
 podLabels: {}

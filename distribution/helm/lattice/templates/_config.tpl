@@ -3,7 +3,9 @@
 {{- $prefix := first . -}}
 {{- range $key, $value := last . }}
 {{- $name := print $prefix (ternary $key (quote $key) (regexMatch "^[A-Za-z0-9_-]+$" $key)) }}
-{{- if kindIs "map" $value }}
+{{- if and (eq $prefix "tenants.tenant.") (kindIs "map" $value) (not (include "lattice.keys" (list "" $value))) }}
+{{ $name }} = {}
+{{- else if kindIs "map" $value }}
 {{- include "lattice.keys" (list (print $name ".") $value) }}
 {{- else if not (kindIs "invalid" $value) }}
 {{ $name }} = {{ toJson $value }}
@@ -25,5 +27,13 @@ listeners.grpc.client_ca_path = "/etc/lattice-tls/ca.crt"
 {{- else }}
 listeners.grpc.insecure = true
 {{- end }}
+{{- if and .Values.backupClaimName (not ((.Values.config).backup).to) }}
+backup.to = "/mnt/backup/{{ include "lattice.name" . }}"
+{{- end }}
 {{- include "lattice.keys" (list "" .Values.config) }}
+{{- end -}}
+
+{{/* Is not empty if a control plane's manifest names the members, so that the chart must not. */}}
+{{- define "lattice.hasControlPlane" -}}
+{{ if eq (toString ((.Values.config).control_plane).mode) "clustor" }}true{{ end }}
 {{- end -}}

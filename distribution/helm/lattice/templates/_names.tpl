@@ -1,10 +1,36 @@
 {{/* The name of the StatefulSet. It leaves room for the suffixes of pods and Jobs. */}}
 {{- define "lattice.name" -}}
-{{- $name := .Values.name | default .Release.Name -}}
+{{- if and .Values.name .Values.fullnameOverride (ne (toString .Values.name) (toString .Values.fullnameOverride)) -}}
+{{- fail "found name and fullnameOverride; allowed one of them" -}}
+{{- end -}}
+{{- $name := .Values.name | default .Values.fullnameOverride -}}
+{{- if not $name -}}
+{{- $name = include "lattice.defaultName" . -}}
+{{- end -}}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" $name) -}}
 {{- fail (printf "name: found %q; allowed up to 40 lower-case letters, digits and hyphens, beginning with a letter" $name) -}}
 {{- end -}}
 {{- $name -}}
+{{- end -}}
+
+{{/*
+A dependency leaves the release's name to its parent. Earlier charts took that name, and their releases keep it, because
+the volumes and the members' addresses depend on it. Helm does not cache lookups, so the result is kept in the context.
+*/}}
+{{- define "lattice.defaultName" -}}
+{{- if not .resolvedName -}}
+{{- $name := printf "%s-%s" .Release.Name (.Values.nameOverride | default .Chart.Name | lower | replace "_" "-") -}}
+{{- if gt (len $name) 40 -}}
+{{- $name = printf "%s-%s" (trunc 31 $name) (sha256sum $name | trunc 8) -}}
+{{- end -}}
+{{- if not .Values.nameOverride -}}
+{{- if or .Chart.IsRoot (and (not (include "lattice.exists" (list . $name))) (include "lattice.exists" (list . .Release.Name))) -}}
+{{- $name = .Release.Name -}}
+{{- end -}}
+{{- end -}}
+{{- $_ := set . "resolvedName" $name -}}
+{{- end -}}
+{{- .resolvedName -}}
 {{- end -}}
 
 {{/* The domain in which each member has its name. */}}
@@ -36,16 +62,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Selects the members' pods, and not those of the Jobs. */}}
-{{- define "lattice.selector" -}}
-app.kubernetes.io/name: lattice
-app.kubernetes.io/instance: {{ include "lattice.name" . | quote }}
-app.kubernetes.io/component: member
-{{- end -}}
-
-{{- define "lattice.labels" -}}
-app.kubernetes.io/name: lattice
-app.kubernetes.io/instance: {{ include "lattice.name" . | quote }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{/* kubectl applies a hook like any object, and cannot change a Job or a pod. Takes (list $ SPEC). */}}
+{{- define "lattice.hookSuffix" -}}
+{{ if not (include "lattice.byHelm" (first .)) }}-{{ last . | sha256sum | trunc 8 }}{{ end }}
 {{- end -}}

@@ -3,7 +3,7 @@
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{ toJson .Values.podSecurityContext }}
-{{- with .Values.image.pullSecrets }}
+{{- with include "lattice.pullSecrets" . | fromJsonArray }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
 {{- with .Values.priorityClassName }}
@@ -19,16 +19,19 @@ tolerations: {{ toJson . }}
 
 {{/* What their containers have in common. */}}
 {{- define "lattice.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+image: {{ include "lattice.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
-securityContext:
-  readOnlyRootFilesystem: true
-  allowPrivilegeEscalation: false
-  capabilities: {drop: [ALL]}
+{{- $restricted := dict "readOnlyRootFilesystem" true "allowPrivilegeEscalation" false "capabilities" (dict "drop" (list "ALL")) }}
+securityContext: {{ mergeOverwrite $restricted (.Values.containerSecurityContext | default dict) | toJson }}
 {{- end -}}
 
 {{/* A pod gets a new address whenever it is replaced. Java and gRPC would each remember the old one for 30 s. */}}
 {{- define "lattice.dnsOptions" -}}
 -Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1 -Dnetworkaddress.cache.ttl=1
+{{- end -}}
+
+{{/* A list from the values as YAML. It may have templates, such as the name of a parent's Secret. Takes (list $ LIST). */}}
+{{- define "lattice.expand" -}}
+{{ tpl (last . | default list | toYaml) (first .) }}
 {{- end -}}

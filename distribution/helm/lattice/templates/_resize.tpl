@@ -1,7 +1,11 @@
-{{/* The spec of a Job that runs `lattice resize`. Takes (list $ TIMEOUT ARGUMENT…). */}}
+{{/*
+The spec of a Job that runs `lattice resize`. Takes a dict with the keys root, timeout and early. An early Job shrinks
+the cluster before the other objects are applied. The other Job grows it.
+*/}}
 {{- define "lattice.resize" -}}
-{{- $ := first . -}}
-{{- $timeout := int (index . 1) -}}
+{{- $ := .root -}}
+{{- $timeout := int .timeout -}}
+{{- $rendered := not (include "lattice.byHelm" $) -}}
 {{- $secret := include "lattice.secret" $ -}}
 # The command repeats what may succeed later. When it fails, another attempt could undo a later upgrade.
 backoffLimit: 0
@@ -10,11 +14,14 @@ podFailurePolicy:
     - action: Ignore
       onPodConditions: [{type: DisruptionTarget, status: "True"}]
 activeDeadlineSeconds: {{ add $timeout 50 }}
+{{- if $rendered }}
+# kubectl runs the same Job again only if it is gone.
+ttlSecondsAfterFinished: 120
+{{- end }}
 template:
   metadata:
-    labels:
-      {{- $own := set (include "lattice.selector" $ | fromYaml) "app.kubernetes.io/component" "resize" }}
-      {{- merge $own $.Values.podLabels | toYaml | nindent 6 }}
+    labels: {{- include "lattice.podLabels" (list $ "resize") | nindent 6 }}
+    annotations: {{ include "lattice.jobAnnotations" $ }}
   spec:
     {{- include "lattice.pod" $ | nindent 4 }}
     restartPolicy: Never
@@ -26,8 +33,9 @@ template:
           - --peer-urls={{ include "lattice.urls" (list $ 2380) }}
           - --endpoints={{ include "lattice.urls" (list $ 2379) }}
           - --timeout={{ $timeout }}
-          {{- range slice . 2 }}
-          - {{ . }}
+          {{- if .early }}
+          - --shrink-from=$(REPLICAS)
+          - --before-restart
           {{- end }}
           {{- if $secret }}
           - --cacert=/etc/lattice-tls/ca.crt
@@ -35,17 +43,14 @@ template:
           - --key=/etc/lattice-tls/tls.key
           {{- end }}
           {{- if $.Values.resize.loginSecretName }}
-          - --user=$(LOGIN_USER)
+          - --user=$(ETCDCTL_USER)
           {{- end }}
         env:
-          {{- with $.Values.resize.loginSecretName }}
-          - name: LOGIN_USER
-            valueFrom: {secretKeyRef: {name: {{ quote . }}, key: username}}
-          - name: ETCDCTL_PASSWORD
-            valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}
-          {{- end }}
+          {{- with include "lattice.jobLogin" (list $ .early) }}{{ trim . | nindent 10 }}{{ end }}
+          {{- if .early }}
           - name: REPLICAS
-            valueFrom: {configMapKeyRef: {name: {{ include "lattice.name" $ }}, key: replicas}}
+            valueFrom: {configMapKeyRef: {name: {{ include "lattice.name" $ | quote }}, key: replicas, optional: {{ $rendered }}}}
+          {{- end }}
           - name: LATTICE_JAVA_OPTS
             value: {{ include "lattice.dnsOptions" $ }} -XX:TieredStopAtLevel=1
         resources: {{ toJson $.Values.resize.resources }}
@@ -54,6 +59,6 @@ template:
           - {name: tls, mountPath: /etc/lattice-tls, readOnly: true}
     volumes:
       - name: tls
-        secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440
+        secret: {secretName: {{ quote $secret }}, optional: {{ and .early $rendered }}, defaultMode: 288} # 0440
     {{- end }}
 {{- end -}}

@@ -2,9 +2,7 @@
 {{- $name := include "lattice.name" . }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ $name }}
-  labels: {{- include "lattice.labels" . | nindent 4 }}
+metadata: {{- include "lattice.metadata" (dict "root" .) | nindent 2 }}
 spec:
   secretName: {{ include "lattice.secret" . }}
   issuerRef: {{ toJson .Values.tls.certManager.issuerRef }}
@@ -17,6 +15,12 @@ spec:
     - {{ $name }}.{{ .Release.Namespace }}
     - {{ $name }}.{{ .Release.Namespace }}.svc
     - {{ $name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+    {{- range .Values.tls.certManager.extraDnsNames }}
+    - {{ quote . }}
+    {{- end }}
+    # These three are for `kubectl port-forward`.
+    - localhost
+  ipAddresses: [127.0.0.1, "::1"]
   usages: [digital signature, server auth, client auth]
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
 {{- end }}

@@ -1,9 +1,7 @@
 {{- if and .Values.podDisruptionBudget.enabled (gt (int .Values.replicas) 1) }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ include "lattice.name" . }}
-  labels: {{- include "lattice.labels" . | nindent 4 }}
+metadata: {{- include "lattice.metadata" (dict "root" .) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

@@ -2,9 +2,7 @@
 {{- /* In a checkout, alerts.yml is a link to config/alerts.yml. */}}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata:
-  name: {{ include "lattice.name" . }}
-  labels: {{- merge (include "lattice.labels" . | fromYaml) .Values.prometheusRule.labels | toYaml | nindent 4 }}
+metadata: {{- include "lattice.metadata" (dict "root" . "labels" .Values.prometheusRule.labels) | nindent 2 }}
 spec:
   {{- .Files.Get "alerts.yml" | required "the chart lacks its file alerts.yml" | nindent 2 }}
 {{- end }}

@@ -1,9 +1,7 @@
 {{- if .Values.serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata:
-  name: {{ include "lattice.name" . }}
-  labels: {{- merge (include "lattice.labels" . | fromYaml) .Values.serviceMonitor.labels | toYaml | nindent 4 }}
+metadata: {{- include "lattice.metadata" (dict "root" . "labels" .Values.serviceMonitor.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels: {{- include "lattice.selector" . | nindent 6 }}

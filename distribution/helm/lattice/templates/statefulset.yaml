@@ -1,11 +1,14 @@
 {{- $name := include "lattice.name" . -}}
 {{- $secret := include "lattice.secret" . -}}
+{{- $persistent := dig "enabled" true .Values.persistence -}}
+{{- $notes := dict "lattice/chart" .Chart.Name "lattice/repository" (include "lattice.namedRepository" .) -}}
+{{- if and (or (.Values.restore).from (.Values.restore).at) (not .Values.restore.enabled) -}}
+{{- fail "restore: found from or at while restore.enabled is false, which would restore nothing; allowed both or neither" -}}
+{{- end -}}
 {{- /* Nothing in the pods' template depends on the number of replicas, so scaling restarts no member. */ -}}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  labels: {{- include "lattice.labels" . | nindent 4 }}
+metadata: {{- include "lattice.metadata" (dict "root" . "annotations" $notes) | nindent 2 }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-members
@@ -16,15 +19,13 @@ spec:
     matchLabels: {{- include "lattice.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "lattice.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
-      annotations:
-        checksum/config: {{ include "lattice.settings" . | sha256sum | quote }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+      labels: {{- include "lattice.podLabels" (list . "member") | nindent 8 }}
+      {{- $own := dict "checksum/config" (include "lattice.settings" . | sha256sum) "kubectl.kubernetes.io/default-container" "lattice" }}
+      annotations: {{- merge dict (.Values.podAnnotations | default dict) $own | toYaml | nindent 8 }}
     spec:
       {{- include "lattice.pod" . | nindent 6 }}
-      {{- with .Values.serviceAccountName }}
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 30 }}
+      {{- with .Values.serviceAccountName | default (and (.Values.serviceAccount).create $name) }}
       serviceAccountName: {{ quote . }}
       {{- end }}
       {{- with .Values.topologySpreadConstraints }}
@@ -42,28 +43,41 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "lattice.selector" . | nindent 20 }}
       {{- end }}
+      {{- if or .Values.initContainers (.Values.restore).enabled }}
+      initContainers:
+        {{- with .Values.initContainers }}
+        {{- include "lattice.expand" (list $ .) | nindent 8 }}
+        {{- end }}
+        {{- if (.Values.restore).enabled }}
+        - name: restore
+          {{- include "lattice.member" . | nindent 10 }}
+          args: {{- include "lattice.restore" . | nindent 12 }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: lattice
-          {{- include "lattice.container" . | nindent 10 }}
+          {{- include "lattice.member" . | nindent 10 }}
           args: [start, --config, /etc/lattice/lattice.toml]
-          env:
-            - name: LATTICE_CLUSTER_NODE_ID
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - name: LATTICE_JAVA_OPTS
-              value: {{ print (include "lattice.dnsOptions" .) " " .Values.javaOptions | trim | quote }}
-            {{- if and (hasKey .Values "heldLevel") (ge (int .Values.heldLevel) 0) }}
-            - {name: LATTICE_UPGRADE_HELD_LEVEL, value: {{ quote .Values.heldLevel }}}
-            {{- end }}
           ports:
             - {name: client, containerPort: 2379}
             - {name: raft, containerPort: 2380}
             - {name: metrics, containerPort: 9090}
-          # /healthz succeeds while a member waits for the others or fetches the data, however long that takes.
           startupProbe:
+            {{- if (.Values.auth).enabled }}
+            # The Service gets no member before authentication is on, even if all volumes were lost. The probe needs a
+            # majority, so it may fail for hours. javaOptions is for the member alone, because it may open a port.
+            exec:
+              command: [{{ if .Values.javaOptions }}env, LATTICE_JAVA_OPTS=-XX:TieredStopAtLevel=1, {{ end }}lattice, enable-auth]
+            periodSeconds: 5
+            timeoutSeconds: 120
+            failureThreshold: 4320
+            {{- else }}
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 150
+            {{- end }}
+          # /healthz succeeds while a member waits for the others or fetches the data, however long that takes.
           livenessProbe:
             httpGet: {path: /healthz, port: metrics}
             timeoutSeconds: 10
@@ -72,17 +86,9 @@ spec:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 3
             timeoutSeconds: 5
-          resources: {{ toJson .Values.resources }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/lattice}
-            - {name: config, mountPath: /etc/lattice, readOnly: true}
-            - {name: work, mountPath: /var/tmp}
-            {{- if $secret }}
-            - {name: tls, mountPath: /etc/lattice-tls, readOnly: true}
-            {{- end }}
-            {{- if .Values.backupSecretName }}
-            - {name: backup, mountPath: /etc/lattice-backup, readOnly: true}
-            {{- end }}
+        {{- with .Values.sidecars }}
+        {{- include "lattice.expand" (list $ .) | nindent 8 }}
+        {{- end }}
       volumes:
         - name: config
           configMap: {name: {{ $name }}}
@@ -97,15 +103,33 @@ spec:
         - name: backup
           secret: {secretName: {{ quote . }}, defaultMode: 288} # 0440
         {{- end }}
+        {{- with .Values.backupClaimName }}
+        - name: backup-folder
+          persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- include "lattice.expand" (list $ .) | nindent 8 }}
+        {{- end }}
+  {{- if not $persistent }}
+        - name: data
+          emptyDir: {}
+  {{- else }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
       metadata:
         name: data
+        {{- with .Values.persistence.labels }}
+        labels: {{ toJson . }}
+        {{- end }}
+        {{- with .Values.persistence.annotations }}
+        annotations: {{ toJson . }}
+        {{- end }}
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
+        accessModes: {{ .Values.persistence.accessModes | default (list "ReadWriteOnce") | toJson }}
+        {{- with include "lattice.storageClass" . }}
+        storageClassName: {{ ternary "" . (eq . "-") | quote }}
         {{- end }}
         resources:
           requests: {storage: {{ .Values.persistence.size }}}
+  {{- end }}

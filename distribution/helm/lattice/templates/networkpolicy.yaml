@@ -1,0 +1,28 @@
+{{- if (.Values.networkPolicy).enabled }}
+{{- $policy := .Values.networkPolicy }}
+{{- $members := include "lattice.selector" . | fromYaml }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "lattice.metadata" (dict "root" .) | nindent 2 }}
+spec:
+  podSelector: {matchLabels: {{ toJson $members }}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 2380}]
+      from:
+        - podSelector: {matchLabels: {{ toJson $members }}}
+    - ports: [{port: 2379}]
+      from:
+        # The members, the Jobs and the test.
+        - podSelector: {matchLabels: {{ omit $members "app.kubernetes.io/component" | toJson }}}
+        {{- range $policy.clientsFrom | default (list (dict "podSelector" dict)) }}
+        - {{ toJson . }}
+        {{- end }}
+    - ports: [{port: 9090}]
+      {{- with $policy.metricsFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+    {{- range $policy.extraIngress }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}
