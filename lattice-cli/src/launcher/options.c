@@ -20,7 +20,7 @@ static const char *const CACHE_OPTIONS[] = {"-XX:AOT*"};
 // These commands mostly wait for a cluster. The optimizing compiler would take 40 % of their CPU time.
 // They have their own class cache, because the JVM loads every class of a cache when it starts.
 static const char *const LIGHT_COMMANDS[] = {
-    "status", "du", "top", "history", "console", "tenant", "node", "group", "balance",
+    "status", "du", "top", "history", "console", "tenant", "node", "group", "balance", "enable-auth",
 };
 
 // The command `java` handles these options itself, and the JVM would refuse them.

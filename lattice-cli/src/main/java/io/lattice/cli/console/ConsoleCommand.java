@@ -95,7 +95,8 @@ public final class ConsoleCommand implements Callable<Integer> {
         try (EtcdClient cluster = new EtcdClient(address, PATIENCE);
                 Nodes nodes = new Nodes(address);
                 Edits edits = new Edits(cluster, plans)) {
-            ConsoleSession session = session(address, survey(nodes));
+            cluster.requireOneCluster();
+ConsoleSession session = session(address, survey(nodes));
             cluster.stayWith(session.getTenant());
             KeyReads reads = new KeyReads(cluster, address);
             ConsoleCalls calls =

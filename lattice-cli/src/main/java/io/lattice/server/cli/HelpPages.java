@@ -25,7 +25,7 @@ private static final int TYPOS_MAX = 2;
 
 /// The headings of the main page, with their commands.
 static final List<Group> GROUPS = List.of(
-new Group("Run a node", "start init config resize"),
+new Group("Run a node", "start init config resize enable-auth"),
 new Group("Look into a cluster", "status top du history console"),
 new Group("Manage tenants, nodes and groups", "tenant cluster node group balance catalog cp"),
 new Group("Back up and recover", "backup undo snapshot keyring encryption"),

@@ -53,7 +53,8 @@ return lattice.execute(ArgumentOrder.commandFirst(lattice, List.of(arguments)).t
             String... arguments) {
         List<Subcommand> clients = new ArrayList<>(InspectCommands.all(environment));
         clients.add(Subcommand.of("console", () -> new ConsoleCommand(environment)));
-        clients.addAll(TenantCommands.all(environment));
+        clients.add(Subcommand.of("enable-auth", () -> new EnableAuthCommand(environment)));
+clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
         Optional<Subcommand> client = named(clients, ArgumentOrder.firstWord(List.of(arguments)));
         CommandLine lattice = new CommandLine(new LatticeCommand());

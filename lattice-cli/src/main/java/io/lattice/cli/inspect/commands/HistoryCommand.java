@@ -231,7 +231,7 @@ final class HistoryCommand extends InspectCommand {
         } while (view.getOlder() != 0 && view.getChangesCount() < limit);
         warnIfStale(view.getRevisions());
         if (printsJson()) {
-            out().println(JsonText.of(view));
+            OutputFormat.of(spec()).printJson(view);
             return;
         }
         HistoryText text = new HistoryText(out(), columns(), full);

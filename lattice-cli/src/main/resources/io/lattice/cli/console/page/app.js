@@ -53,7 +53,7 @@ function Health({ status }) {
     return html`<a class="health" href="#/"><span class="dot" />${status.error ? "No status" : "Connecting"}</a>`;
   }
   const warned = status.data.findings ? "warn" : "good";
-  const tone = status.data.healthy ? warned : "bad";
+  const tone = status.data.findings?.[0].problem ? "bad" : warned;
   const word = { good: "Healthy", warn: "Warnings", bad: "Problem" }[tone];
   return html`<a class="health ${tone}" href="#/"><span class="dot" />${word}</a>`;
 }

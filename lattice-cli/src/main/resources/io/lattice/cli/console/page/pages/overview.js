@@ -36,16 +36,16 @@ async function sample(signal) {
 function Verdict({ view }) {
   const findings = view.findings ?? [];
   const warned = findings.length ? "warn" : "good";
-  const tone = view.healthy ? warned : "bad";
   const [first, ...others] = findings;
-  const listed = view.healthy ? findings : others;
-  const calm = findings.length ? "" : "All nodes respond, and each group has a leader.";
+  const tone = first?.problem ? "bad" : warned;
+  const listed = first?.problem ? others : findings;
+  const calm = findings.length ? "" : "All nodes respond, each group has a leader, and no alert would fire.";
   return html`
     <section class="verdict ${tone}" role="status">
       <${Icon} name=${tone === "good" ? "good" : "alert"} />
       <div>
         <h2>${view.verdict}</h2>
-        <p>${view.healthy ? calm : first.advice}</p>
+        <p>${first?.problem ? first.advice : calm}</p>
         ${listed.slice(0, 10).map((finding) => html`<p><b>${finding.text}</b> ${finding.advice}</p>`)}
       </div>
     </section>`;
