@@ -1,6 +1,5 @@
 package io.lattice.raft;
 
-import java.util.concurrent.TimeUnit;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.metrics.LibraryMetrics;
 import io.lattice.raft.metrics.PeerLink;
@@ -8,6 +7,7 @@ import io.lattice.raft.peer.PeerTraffic;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisRegistries;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Exposes the consensus metrics of one Raft group, and the process-wide peer traffic and Ratis
@@ -33,11 +33,14 @@ public final class RaftMetrics {
     }
 
     /// Returns the age of the log's fsync in flight, or 0 if there is none.
-public long pendingSyncMs() {
-return TimeUnit.NANOSECONDS.toMillis(Math.max(0, RatisRegistries.flushes(view.memberId()).inFlightNanos(System.nanoTime())));
-}
+    public long pendingSyncMs() {
+        return TimeUnit.NANOSECONDS.toMillis(
+                Math.max(
+                        0,
+                        RatisRegistries.flushes(view.memberId()).inFlightNanos(System.nanoTime())));
+    }
 
-/// Returns how often this node has seen one leader replaced by another.
+    /// Returns how often this node has seen one leader replaced by another.
     public long leaderChanges() {
         return applyEvents.leaderChanges();
     }

@@ -1,7 +1,5 @@
 package io.lattice.cli.client;
 
-import io.grpc.ManagedChannel;
-import io.lattice.cp.client.Channels;
 import io.lattice.gateway.security.CommandTls;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -25,36 +23,50 @@ public record ClusterAddress(
         @Nullable Path certificate,
         @Nullable Path key,
         @Nullable Login login,
-        @Nullable String tenant, Transport transport, ClusterPin pin) {
+        @Nullable String tenant,
+        Transport transport,
+        ClusterPin pin) {
     /// How a client authenticates as an etcd user.
-public sealed interface Login {
-/// A user's name and password.
-record Password(String user, String password) implements Login {}
+    public sealed interface Login {
+        /// A user's name and password.
+        record Password(String user, String password) implements Login {}
 
-/// A token that the client has already.
-record Token(String text) implements Login {}
-}
+        /// A token that the client has already.
+        record Token(String text) implements Login {}
+    }
 
     /// Returns the same address with another tenant to name in each call.
     public ClusterAddress withTenant(@Nullable String named) {
-        return new ClusterAddress(name, endpoints, ca, certificate, key, login, named, transport, pin);
+        return new ClusterAddress(
+                name, endpoints, ca, certificate, key, login, named, transport, pin);
     }
 
     /// Returns the address of one node, with the same credentials.
     public ClusterAddress only(URI endpoint) {
         return new ClusterAddress(
-                endpoint.getAuthority(), List.of(endpoint), ca, certificate, key, login, tenant, transport, pin);
-}
+                endpoint.getAuthority(),
+                List.of(endpoint),
+                ca,
+                certificate,
+                key,
+                login,
+                tenant,
+                transport,
+                pin);
+    }
 
-/// Returns the same address for a client that may reach another cluster than the others.
-public ClusterAddress unpinned() {
-return new ClusterAddress(name, endpoints, ca, certificate, key, login, tenant, transport, new ClusterPin());
-}
+    /// Returns the same address for a client that may reach another cluster than the others.
+    public ClusterAddress unpinned() {
+        return new ClusterAddress(
+                name, endpoints, ca, certificate, key, login, tenant, transport, new ClusterPin());
+    }
 
     List<Endpoint> connect() throws IOException {
         boolean secure = endpoints.stream().anyMatch(url -> "https".equals(url.getScheme()));
         SslContext tls = secure ? tls() : null;
-return endpoints.stream().map(url -> new Endpoint(url, transport.open(url, tls), this)).toList();
+        return endpoints.stream()
+                .map(url -> new Endpoint(url, transport.open(url, tls), this))
+                .toList();
     }
 
     private SslContext tls() throws IOException {

@@ -1,19 +1,16 @@
 package io.lattice.cli.client;
 
-import io.lattice.gateway.groups.Blocking;
-import java.util.Objects;
-import io.grpc.Deadline;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
-import io.grpc.ConnectivityState;
-import io.grpc.ManagedChannel;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.cp.client.CallFailures;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.BackupStatusResponse;
@@ -44,6 +41,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +85,7 @@ public final class EtcdClient implements AutoCloseable {
     private final long patienceNanos;
     private volatile int current;
     private volatile boolean reached;
-private volatile boolean compared;
+    private volatile boolean compared;
     private volatile @Nullable String token;
     private volatile @Nullable String tenant;
 
@@ -106,13 +104,13 @@ private volatile boolean compared;
         this.address = address;
         this.tenant = address.tenant();
         this.endpoints = address.connect();
-this.compared = endpoints.size() == 1;
-}
+        this.compared = endpoints.size() == 1;
+    }
 
-/// Lets the endpoints belong to several lives of a cluster. The client stays with the first that responds.
-public void allowSeveralLives() {
-compared = true;
-}
+    /// Lets the endpoints belong to several lives of a cluster. The client stays with the first that responds.
+    public void allowSeveralLives() {
+        compared = true;
+    }
 
     public <T> T kv(Function<KVGrpc.KVBlockingStub, T> request)
             throws IOException, InterruptedException {
@@ -190,7 +188,7 @@ compared = true;
     /// endpoint has refused its token. The request sets its own deadline.
     public <T> T once(Function<Channel, T> request) throws EtcdException {
         Endpoint endpoint = endpoints.get(current);
-endpoint.resetBackoff();
+        endpoint.resetBackoff();
         for (boolean repeated = false; ; repeated = true) {
             try {
                 return request.apply(authorized(endpoint.calls(deadline()), false));
@@ -205,9 +203,9 @@ endpoint.resetBackoff();
 
     private boolean needsLogin(StatusRuntimeException failure) {
         if (address.login() instanceof ClusterAddress.Login.Token) {
-return false;
-}
-return is(failure, Refusal.INVALID_TOKEN)
+            return false;
+        }
+        return is(failure, Refusal.INVALID_TOKEN)
                 || is(failure, Refusal.OLD_AUTH_REVISION)
                 || ("".equals(token) && is(failure, Refusal.USER_EMPTY));
     }
@@ -259,69 +257,81 @@ return is(failure, Refusal.INVALID_TOKEN)
     }
 
     private <T> T call(Function<Channel, T> request) throws IOException, InterruptedException {
-requireOneCluster();
-long began = System.nanoTime();
-Deadline deadline = deadline();
-for (int attempts = 1; ; attempts++) {
-passOverHungEndpoint(deadline);
-int tried = current;
-try {
-T answer = request.apply(authorized(endpoints.get(tried).calls(deadline), true));
-reached = true;
-return answer;
-} catch (StatusRuntimeException e) {
-boolean hopeless = !reached && attempts >= endpoints.size() && !needsLogin(e) && Mistakes.lasting(e.getStatus()) != null;
-if (hopeless || !(needsLogin(e) || mayPass(e.getStatus())) || isLate(began, deadline)) {
-throw failure(e.getStatus(), e);
-}
-leave(tried);
-}
-Thread.sleep(PAUSE_MS);
-}
-}
+        requireOneCluster();
+        long began = System.nanoTime();
+        Deadline deadline = deadline();
+        for (int attempts = 1; ; attempts++) {
+            passOverHungEndpoint(deadline);
+            int tried = current;
+            try {
+                T answer = request.apply(authorized(endpoints.get(tried).calls(deadline), true));
+                reached = true;
+                return answer;
+            } catch (StatusRuntimeException e) {
+                boolean hopeless =
+                        !reached
+                                && attempts >= endpoints.size()
+                                && !needsLogin(e)
+                                && Mistakes.lasting(e.getStatus()) != null;
+                if (hopeless
+                        || !(needsLogin(e) || mayPass(e.getStatus()))
+                        || isLate(began, deadline)) {
+                    throw failure(e.getStatus(), e);
+                }
+                leave(tried);
+            }
+            Thread.sleep(PAUSE_MS);
+        }
+    }
 
-/// Returns the end of `--command-timeout` for a request that begins now, or null.
-private @Nullable Deadline deadline() {
-Duration timeout = address.transport().commandTimeout();
-return timeout == null ? null : Blocking.deadline(timeout);
-}
+    /// Returns the end of `--command-timeout` for a request that begins now, or null.
+    private @Nullable Deadline deadline() {
+        Duration timeout = address.transport().commandTimeout();
+        return timeout == null ? null : Blocking.deadline(timeout);
+    }
 
-/// Returns whether there is no time for another attempt.
-private boolean isLate(long beganNanos, @Nullable Deadline deadline) {
-long waited = System.nanoTime() - beganNanos;
-Duration dial = address.transport().dialTimeout();
-if (!reached && dial != null && endpoints.stream().noneMatch(Endpoint::isConnected)) {
-return waited >= dial.toNanos();
-}
-if (deadline != null) {
-return deadline.timeRemaining(TimeUnit.MILLISECONDS) < 2 * PAUSE_MS;
-}
-return waited >= (reached ? patienceNanos : Math.min(patienceNanos, FIRST_PATIENCE_NANOS));
-}
+    /// Returns whether there is no time for another attempt.
+    private boolean isLate(long beganNanos, @Nullable Deadline deadline) {
+        long waited = System.nanoTime() - beganNanos;
+        Duration dial = address.transport().dialTimeout();
+        if (!reached && dial != null && endpoints.stream().noneMatch(Endpoint::isConnected)) {
+            return waited >= dial.toNanos();
+        }
+        if (deadline != null) {
+            return deadline.timeRemaining(TimeUnit.MILLISECONDS) < 2 * PAUSE_MS;
+        }
+        return waited >= (reached ? patienceNanos : Math.min(patienceNanos, FIRST_PATIENCE_NANOS));
+    }
 
-/// Checks once that the endpoints which respond belong to one cluster. Every retried call does this first.
-public void requireOneCluster() throws EtcdException, InterruptedException {
-if (compared) {
-return;
-}
-// The first connection of a process is slow, and must not use up the time of the comparison.
-passOverHungEndpoint(deadline());
-Status verdict = EndpointComparison.of(endpoints);
-if (!verdict.isOk()) {
-throw new EtcdException(String.valueOf(verdict.getDescription()), verdict, null);
-}
-compared = true;
-}
+    /// Checks once that the endpoints which respond belong to one cluster. Every retried call does this first.
+    public void requireOneCluster() throws EtcdException, InterruptedException {
+        if (compared) {
+            return;
+        }
+        // The first connection of a process is slow, and must not use up the time of the
+        // comparison.
+        passOverHungEndpoint(deadline());
+        Status verdict = EndpointComparison.of(endpoints);
+        if (!verdict.isOk()) {
+            throw new EtcdException(String.valueOf(verdict.getDescription()), verdict, null);
+        }
+        compared = true;
+    }
 
-/// Switches to another endpoint if it connects while the current one neither connects nor fails. A call
+    /// Switches to another endpoint if it connects while the current one neither connects nor fails. A call
     /// to a frozen process would otherwise use up the whole time for retries.
     private void passOverHungEndpoint(@Nullable Deadline deadline) throws InterruptedException {
         long began = System.nanoTime();
         long waited = 0;
         Duration dial = address.transport().dialTimeout();
-long limit = Math.min(dial == null ? FIRST_PATIENCE_NANOS : dial.toNanos(), deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS));
-while (endpoints.size() > 1 && endpoints.get(current).isConnecting() && waited < limit) {
-if (waited >= Math.min(HEAD_START_NANOS, limit / 2)) {
+        long limit =
+                Math.min(
+                        dial == null ? FIRST_PATIENCE_NANOS : dial.toNanos(),
+                        deadline == null
+                                ? Long.MAX_VALUE
+                                : deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        while (endpoints.size() > 1 && endpoints.get(current).isConnecting() && waited < limit) {
+            if (waited >= Math.min(HEAD_START_NANOS, limit / 2)) {
                 switchToConnectedEndpoint();
             }
             Thread.sleep(CONNECTION_POLL_MS);
@@ -362,10 +372,12 @@ if (waited >= Math.min(HEAD_START_NANOS, limit / 2)) {
         ClusterAddress.Login login = address.login();
         String held = token;
         if (login != null && held == null) {
-            held = switch (login) {
-case ClusterAddress.Login.Password password -> logIn(channel, headers, password);
-case ClusterAddress.Login.Token(String text) -> text;
-};
+            held =
+                    switch (login) {
+                        case ClusterAddress.Login.Password password ->
+                                logIn(channel, headers, password);
+                        case ClusterAddress.Login.Token(String text) -> text;
+                    };
             token = held;
         }
         if (held != null && !held.isEmpty()) {
@@ -379,7 +391,8 @@ case ClusterAddress.Login.Token(String text) -> text;
     }
 
     /// Returns a token, or an empty string while authentication is disabled.
-    private static String logIn(Channel channel, Metadata headers, ClusterAddress.Login.Password login) {
+    private static String logIn(
+            Channel channel, Metadata headers, ClusterAddress.Login.Password login) {
         try {
             return AuthGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
@@ -416,11 +429,14 @@ case ClusterAddress.Login.Token(String text) -> text;
     }
 
     public EtcdException failure(Status status, @Nullable Throwable cause) {
-        if (status.getCode() == Status.Code.UNIMPLEMENTED && endpoints.get(current).lacksHealthCheck()) {
-return failure(Status.FAILED_PRECONDITION.withDescription(Mistakes.NO_CLIENT_PORT), cause);
-}
-String text = Objects.requireNonNullElse(Mistakes.of(status), CallFailures.describe(status));
-return new EtcdException(address.name() + ": " + text, status, cause);
+        if (status.getCode() == Status.Code.UNIMPLEMENTED
+                && endpoints.get(current).lacksHealthCheck()) {
+            return failure(
+                    Status.FAILED_PRECONDITION.withDescription(Mistakes.NO_CLIENT_PORT), cause);
+        }
+        String text =
+                Objects.requireNonNullElse(Mistakes.of(status), CallFailures.describe(status));
+        return new EtcdException(address.name() + ": " + text, status, cause);
     }
 
     @Override

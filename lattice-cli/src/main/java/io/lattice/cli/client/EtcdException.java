@@ -1,11 +1,11 @@
 package io.lattice.cli.client;
 
-import java.util.Objects;
 import io.grpc.Status;
 import io.lattice.cp.client.CallFailures;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when a cluster rejects a request, or when none of its endpoints
@@ -60,7 +60,9 @@ public final class EtcdException extends IOException {
                     "found an etcd or an older Lattice at the endpoints; allowed a Lattice that has this command",
                     this);
         }
-        return isTransient() || Mistakes.of(status) != null ? this : new IOException(reason(), this);
+        return isTransient() || Mistakes.of(status) != null
+                ? this
+                : new IOException(reason(), this);
     }
 
     /// Returns the cause in a few words, for a list of endpoints.
@@ -72,7 +74,9 @@ public final class EtcdException extends IOException {
             default ->
                     below instanceof ConnectException
                             ? "the connection has failed"
-                            : Objects.requireNonNullElse(Mistakes.of(status), CallFailures.reason(status)).replaceFirst("^lattice: ", "");
+                            : Objects.requireNonNullElse(
+                                            Mistakes.of(status), CallFailures.reason(status))
+                                    .replaceFirst("^lattice: ", "");
         };
     }
 }

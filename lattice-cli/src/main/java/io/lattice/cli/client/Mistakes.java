@@ -1,73 +1,83 @@
 package io.lattice.cli.client;
 
-import java.util.stream.Stream;
-import io.lattice.statemachine.txn.Refusal;
-import io.grpc.Status;
-import java.security.cert.CertificateExpiredException;
-import java.security.cert.CertPathBuilderException;
-import java.net.ConnectException;
-import io.netty.handler.ssl.NotSslRecordException;
 import com.google.common.base.Throwables;
-import org.jspecify.annotations.Nullable;
+import io.grpc.Status;
 import io.lattice.cp.client.CallFailures;
+import io.lattice.statemachine.txn.Refusal;
+import io.netty.handler.ssl.NotSslRecordException;
+import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertificateExpiredException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Recognizes the ordinary mistakes in a command's connection options, and names the cause and the next step.
 final class Mistakes {
-static final String NO_CLIENT_PORT = "this is not a client port, but perhaps the Raft or metrics port; give --endpoints the client port, which is 2379 by default";
+    static final String NO_CLIENT_PORT =
+            "this is not a client port, but perhaps the Raft or metrics port; give --endpoints the client port, which is 2379 by default";
 
-private Mistakes() {}
+    private Mistakes() {}
 
-/// Describes a mistake that no retry mends, or returns null.
-static @Nullable String lasting(Status status) {
-String text = String.valueOf(status.getDescription());
-if (text.equals(NO_CLIENT_PORT) || mentions(status, "First received frame was not SETTINGS") || text.startsWith("HTTP status code 404")) {
-return NO_CLIENT_PORT;
-}
-if (has(status, CertPathBuilderException.class)) {
-return CallFailures.reason(status) + "; give its CA with --cacert";
-}
-if (mentions(status, "No subject alternative") || mentions(status, "No name matching")) {
-return "the endpoint's certificate is not valid for this host; give one of its names with --tls-server-name";
-}
-if (has(status, CertificateExpiredException.class)) {
-return "the endpoint's certificate has expired; renew it";
-}
-if (mentions(status, "certificate_expired")) {
-return "the endpoint refuses the client's certificate, which has expired; renew it";
-}
-if (Stream.of("certificate_required", "certificate_unknown", "bad_certificate", "unknown_ca").anyMatch(alert -> mentions(status, alert))) {
-return "the endpoint needs a client certificate from its CA; give one with --cert and --key";
-}
-if (text.equals(Refusal.USER_EMPTY.text())) {
-return text + "; the cluster has users, so give --user";
-}
-return has(status, NotSslRecordException.class) ? CallFailures.reason(status) : null;
-}
+    /// Describes a mistake that no retry mends, or returns null.
+    static @Nullable String lasting(Status status) {
+        String text = String.valueOf(status.getDescription());
+        if (text.equals(NO_CLIENT_PORT)
+                || mentions(status, "First received frame was not SETTINGS")
+                || text.startsWith("HTTP status code 404")) {
+            return NO_CLIENT_PORT;
+        }
+        if (has(status, CertPathBuilderException.class)) {
+            return CallFailures.reason(status) + "; give its CA with --cacert";
+        }
+        if (mentions(status, "No subject alternative") || mentions(status, "No name matching")) {
+            return "the endpoint's certificate is not valid for this host; give one of its names with --tls-server-name";
+        }
+        if (has(status, CertificateExpiredException.class)) {
+            return "the endpoint's certificate has expired; renew it";
+        }
+        if (mentions(status, "certificate_expired")) {
+            return "the endpoint refuses the client's certificate, which has expired; renew it";
+        }
+        if (Stream.of(
+                        "certificate_required",
+                        "certificate_unknown",
+                        "bad_certificate",
+                        "unknown_ca")
+                .anyMatch(alert -> mentions(status, alert))) {
+            return "the endpoint needs a client certificate from its CA; give one with --cert and --key";
+        }
+        if (text.equals(Refusal.USER_EMPTY.text())) {
+            return text + "; the cluster has users, so give --user";
+        }
+        return has(status, NotSslRecordException.class) ? CallFailures.reason(status) : null;
+    }
 
-/// Describes any mistake, or returns null if the failure is none.
-static @Nullable String of(Status status) {
-if (has(status, UnknownHostException.class)) {
-return "the host name is not known; check --endpoints";
-}
-if (has(status, ConnectException.class)) {
-return "the connection has failed; check --endpoints, and that the node runs";
-}
-if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && !String.valueOf(status.getDescription()).startsWith("etcdserver: ")) {
-return "no response in time; run `lattice status`, or raise --command-timeout";
-}
-return lasting(status);
-}
+    /// Describes any mistake, or returns null if the failure is none.
+    static @Nullable String of(Status status) {
+        if (has(status, UnknownHostException.class)) {
+            return "the host name is not known; check --endpoints";
+        }
+        if (has(status, ConnectException.class)) {
+            return "the connection has failed; check --endpoints, and that the node runs";
+        }
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED
+                && !String.valueOf(status.getDescription()).startsWith("etcdserver: ")) {
+            return "no response in time; run `lattice status`, or raise --command-timeout";
+        }
+        return lasting(status);
+    }
 
-private static boolean has(Status status, Class<? extends Throwable> kind) {
-return causes(status).anyMatch(kind::isInstance);
-}
+    private static boolean has(Status status, Class<? extends Throwable> kind) {
+        return causes(status).anyMatch(kind::isInstance);
+    }
 
-private static boolean mentions(Status status, String words) {
-return causes(status).anyMatch(cause -> String.valueOf(cause.getMessage()).contains(words));
-}
+    private static boolean mentions(Status status, String words) {
+        return causes(status).anyMatch(cause -> String.valueOf(cause.getMessage()).contains(words));
+    }
 
-private static Stream<Throwable> causes(Status status) {
-return Stream.ofNullable(status.getCause()).flatMap(cause -> Throwables.getCausalChain(cause).stream());
-}
+    private static Stream<Throwable> causes(Status status) {
+        return Stream.ofNullable(status.getCause())
+                .flatMap(cause -> Throwables.getCausalChain(cause).stream());
+    }
 }

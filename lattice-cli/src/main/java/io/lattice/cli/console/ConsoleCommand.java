@@ -96,7 +96,7 @@ public final class ConsoleCommand implements Callable<Integer> {
                 Nodes nodes = new Nodes(address);
                 Edits edits = new Edits(cluster, plans)) {
             cluster.requireOneCluster();
-ConsoleSession session = session(address, survey(nodes));
+            ConsoleSession session = session(address, survey(nodes));
             cluster.stayWith(session.getTenant());
             KeyReads reads = new KeyReads(cluster, address);
             ConsoleCalls calls =

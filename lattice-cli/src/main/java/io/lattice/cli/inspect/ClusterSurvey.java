@@ -1,17 +1,16 @@
 package io.lattice.cli.inspect;
 
-import java.util.Collections;
-import io.lattice.proto.inspect.LinkReport;
-import io.lattice.proto.inspect.DiskReport;
 import io.lattice.proto.console.ClusterView;
 import io.lattice.proto.console.Finding;
 import io.lattice.proto.console.NodeView;
+import io.lattice.proto.inspect.DiskReport;
 import io.lattice.proto.inspect.GroupReport;
+import io.lattice.proto.inspect.LinkReport;
 import io.lattice.proto.inspect.MemberReport;
 import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.TenantReport;
 import java.io.IOException;
-import java.net.URI;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -21,9 +20,10 @@ import java.util.TreeMap;
 /// Joins the reports of all nodes into one view of the cluster.
 public final class ClusterSurvey {
     /// A cause of sickness may explain those after it, which the node shows in other groups.
-private static final List<String> CAUSES = List.of("starved", "slow_disk", "unreachable", "cut_off", "lagging");
+    private static final List<String> CAUSES =
+            List.of("starved", "slow_disk", "unreachable", "cut_off", "lagging");
 
-private final List<Nodes.Answer<NodeReport>> answers;
+    private final List<Nodes.Answer<NodeReport>> answers;
     private final SortedMap<String, NodeView.Builder> nodes = new TreeMap<>();
     private final SortedMap<String, GroupReport> groups = new TreeMap<>();
     private final Map<String, TenantReport> tenants = new TreeMap<>();
@@ -62,7 +62,10 @@ private final List<Nodes.Answer<NodeReport>> answers;
         view.addAllGroups(groups.values()).addAllTenants(ordered(view.getTenant()));
         List<Finding> findings = Findings.of(view, answers);
         return view.addAllFindings(findings)
-                .setHealthy(findings.stream().noneMatch(finding -> finding.getProblem() || !finding.getAlert().isEmpty()))
+                .setHealthy(
+                        findings.stream()
+                                .noneMatch(finding ->
+                                        finding.getProblem() || !finding.getAlert().isEmpty()))
                 .setVerdict(verdict(findings))
                 .build();
     }
@@ -90,19 +93,39 @@ private final List<Nodes.Answer<NodeReport>> answers;
     }
 
     /// Returns a node's disks. An older node reports only one.
-static List<DiskReport> disks(NodeReport report) {
-return report.getVitals().getDisksCount() > 0 ? report.getVitals().getDisksList() : List.of(DiskReport.newBuilder().setDirectory("data_dir").setBytes(report.getDiskBytes()).setFreeBytes(report.getFreeBytes()).build());
-}
+    static List<DiskReport> disks(NodeReport report) {
+        return report.getVitals().getDisksCount() > 0
+                ? report.getVitals().getDisksList()
+                : List.of(
+                        DiskReport.newBuilder()
+                                .setDirectory("data_dir")
+                                .setBytes(report.getDiskBytes())
+                                .setFreeBytes(report.getFreeBytes())
+                                .build());
+    }
 
-private void add(Nodes.Route route, NodeReport report) {
-DiskReport fullest = Collections.min(disks(report), Comparator.comparingLong(DiskReport::getFreeBytes));
-NodeView.Builder own = node(report.getNode()).setState(NodeView.State.UP).setEndpoint(route.describe()).setVersion(report.getVersion()).setDiskBytes(fullest.getBytes()).setFreeBytes(fullest.getFreeBytes());
-report.getVitals().getLinksList().stream().mapToLong(LinkReport::getFastestMicros).min().ifPresent(own::setRoundTripMicros);
-for (MemberReport member : Nodes.membersOf(report)) {
+    private void add(Nodes.Route route, NodeReport report) {
+        DiskReport fullest =
+                Collections.min(disks(report), Comparator.comparingLong(DiskReport::getFreeBytes));
+        NodeView.Builder own =
+                node(report.getNode())
+                        .setState(NodeView.State.UP)
+                        .setEndpoint(route.describe())
+                        .setVersion(report.getVersion())
+                        .setDiskBytes(fullest.getBytes())
+                        .setFreeBytes(fullest.getFreeBytes());
+        report.getVitals().getLinksList().stream()
+                .mapToLong(LinkReport::getFastestMicros)
+                .min()
+                .ifPresent(own::setRoundTripMicros);
+        for (MemberReport member : Nodes.membersOf(report)) {
             NodeView.Builder node = node(member.getNode());
             node.setSilentSeconds(Math.max(node.getSilentSeconds(), member.getSilentSeconds()));
-            if (!member.getSickness().isEmpty() && (node.getSickness().isEmpty() || CAUSES.indexOf(member.getSicknessCause()) < CAUSES.indexOf(node.getSicknessCause()))) {
-node.setSicknessCause(member.getSicknessCause()).setSickness(member.getSickness());
+            if (!member.getSickness().isEmpty()
+                    && (node.getSickness().isEmpty()
+                            || CAUSES.indexOf(member.getSicknessCause())
+                                    < CAUSES.indexOf(node.getSicknessCause()))) {
+                node.setSicknessCause(member.getSicknessCause()).setSickness(member.getSickness());
             }
             if (member.getResponds() && node.getState() == NodeView.State.DOWN) {
                 node.setState(NodeView.State.HEARD);

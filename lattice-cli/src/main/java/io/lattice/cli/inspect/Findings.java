@@ -6,23 +6,16 @@ import io.lattice.cli.terminal.Table;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.proto.admin.TenantBackup;
-import io.lattice.proto.admin.TenantProblem;
 import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.console.Finding;
 import io.lattice.proto.console.NodeView;
-import io.lattice.proto.etcdserverpb.AlarmType;
-import io.lattice.proto.inspect.BackupReport;
 import io.lattice.proto.inspect.GroupReport;
 import io.lattice.proto.inspect.MemberReport;
 import io.lattice.proto.inspect.NodeReport;
-import io.lattice.proto.inspect.TenantReport;
 import io.lattice.server.time.Durations;
 import io.lattice.statemachine.txn.Refusal;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,11 +24,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Judges the view of a cluster: what is wrong, and what to do about it. 
+/// Judges the view of a cluster: what is wrong, and what to do about it.
 final class Findings {
     private static final long LAG_ENTRIES_MAX = 5_000;
-    
-private final ClusterViewOrBuilder view;
+
+    private final ClusterViewOrBuilder view;
     private final FindingList findings = new FindingList();
     private final Set<String> down = new TreeSet<>();
 
@@ -56,23 +49,23 @@ private final ClusterViewOrBuilder view;
             found.explainSilence(answers);
         }
         List<NodeReport> reports = Nodes.values(answers);
-TenantFindings tenants = new TenantFindings(view, found.findings);
-VitalFindings vitals = new VitalFindings(view, reports, found.findings);
-found.checkLives(reports);
-vitals.checkStalledDisks();
-view.getGroupsList().forEach(found::checkLeader);
-view.getTenantsList().forEach(tenants::checkAlarms);
-view.getNodesList().forEach(found::checkNode);
-answers.forEach(found::checkAnswer);
-tenants.checkProtection(reports);
-vitals.checkOthers();
-new LinkFindings(view, found.findings).check(answers);
-found.checkVersions(reports);
-found.checkHeldLevels(reports);
-return found.findings.sorted();
-}
+        TenantFindings tenants = new TenantFindings(view, found.findings);
+        VitalFindings vitals = new VitalFindings(view, reports, found.findings);
+        found.checkLives(reports);
+        vitals.checkStalledDisks();
+        view.getGroupsList().forEach(found::checkLeader);
+        view.getTenantsList().forEach(tenants::checkAlarms);
+        view.getNodesList().forEach(found::checkNode);
+        answers.forEach(found::checkAnswer);
+        tenants.checkProtection(reports);
+        vitals.checkOthers();
+        new LinkFindings(view, found.findings).check(answers);
+        found.checkVersions(reports);
+        found.checkHeldLevels(reports);
+        return found.findings.sorted();
+    }
 
-/// Returns whether a node runs, but cannot ask the caller's group whether the caller is root.
+    /// Returns whether a node runs, but cannot ask the caller's group whether the caller is root.
     private boolean explainUnreachedGroup(List<Nodes.Answer<NodeReport>> answers) {
         for (Nodes.Answer<NodeReport> answer : answers) {
             EtcdException failure = answer.failure();
@@ -135,9 +128,11 @@ return found.findings.sorted();
             findings.problem(
                     "The nodes belong to different lives of the cluster: %s.".formatted(lives),
                     "Each life is a separate cluster: a restored or forced one, or one whose nodes began without cluster.peers. Give clients and --endpoints the nodes of only one.");
-} else if (reports.stream().map(NodeReport::getCluster).distinct().count() > 1) {
-findings.problem("The nodes belong to clusters with different names.", "Give clients and --endpoints the nodes of only one.");
-}
+        } else if (reports.stream().map(NodeReport::getCluster).distinct().count() > 1) {
+            findings.problem(
+                    "The nodes belong to clusters with different names.",
+                    "Give clients and --endpoints the nodes of only one.");
+        }
     }
 
     private static List<String> voters(GroupReport group) {
@@ -167,13 +162,15 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
             }
         } else if (spareVoters(group) < 0) {
             findings.problem(
-                    "LatticeNoLeader", "Group %s has no leader, because it has no majority without %s."
+                    "LatticeNoLeader",
+                    "Group %s has no leader, because it has no majority without %s."
                             .formatted(group.getName(), missing),
                     "Start %s. If a majority has lost its data, follow docs/lost-majority.md."
                             .formatted(missing));
         } else {
             findings.problem(
-                    "LatticeNoLeader", "Group %s has no leader, although a majority of its voters runs."
+                    "LatticeNoLeader",
+                    "Group %s has no leader, although a majority of its voters runs."
                             .formatted(group.getName()),
                     "An election takes a few seconds. If this lasts, check the nodes' disks, and that they reach each other's Raft ports. If a majority has lost its data, follow docs/lost-majority.md.");
         }
@@ -207,7 +204,8 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
                             : "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
         } else if (!node.getSickness().isEmpty()) {
             findings.problem(
-                    "LatticeNodeSick", "Node %s is sick: %s".formatted(name, node.getSickness()),
+                    "LatticeNodeSick",
+                    "Node %s is sick: %s".formatted(name, node.getSickness()),
                     sicknessAdvice(node.getSicknessCause()) + " See docs/sick-nodes.md.");
         } else if (node.getState() == NodeView.State.HEARD) {
             findings.warning(
@@ -216,11 +214,12 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
                     "Add an address at which you reach it to --endpoints.");
         } else if (node.getLagEntries() > LAG_ENTRIES_MAX) {
             findings.warning(
-                    "LatticeReplicaLags", "Node %s is %s log entries behind."
+                    "LatticeReplicaLags",
+                    "Node %s is %s log entries behind."
                             .formatted(name, Table.count(node.getLagEntries())),
                     "It may be catching up. If the number does not fall, check its disk and its network.");
         }
-        }
+    }
 
     private static String sicknessAdvice(String cause) {
         return switch (cause) {
@@ -249,7 +248,8 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
                     text,
                     "A learner cannot log users in. Promote it, or leave it out of --endpoints.");
         } else {
-            findings.problem(text, "Check that the node runs, and that clients reach this address.");
+            findings.problem(
+                    text, "Check that the node runs, and that clients reach this address.");
         }
     }
 
@@ -266,7 +266,8 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
                                     group.getName().equals(own.getName())
                                             && group.getConfirmed())) {
                 findings.problem(
-                        "LatticeCannotLinearize", "Node %s runs, but cannot serve linearizable reads of group %s."
+                        "LatticeCannotLinearize",
+                        "Node %s runs, but cannot serve linearizable reads of group %s."
                                 .formatted(node, own.getName()),
                         "It may be catching up. If this lasts, check that it reaches the other nodes' Raft ports.");
             }
@@ -277,12 +278,14 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
         if (state.equals(CacheState.STALE.toString())
                 || state.equals(CacheState.EXPIRED.toString())) {
             findings.problem(
-                    "LatticeControlPlaneCacheNotFresh", "Node %s refuses linearizable reads, because it has lost the control plane."
+                    "LatticeControlPlaneCacheNotFresh",
+                    "Node %s refuses linearizable reads, because it has lost the control plane."
                             .formatted(node),
                     "Bring the control plane back. See docs/control-plane.md.");
         } else if (state.equals(CacheState.CACHED.toString())) {
             findings.warning(
-                    "LatticeControlPlaneCacheNotFresh", "Node %s does not reach the control plane.".formatted(node),
+                    "LatticeControlPlaneCacheNotFresh",
+                    "Node %s does not reach the control plane.".formatted(node),
                     "Bring it back before the grace period ends. See docs/control-plane.md.");
         }
         if (report.getOpenToUnlisted()) {
@@ -292,7 +295,8 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
         }
         if (report.getManifestRefused()) {
             findings.warning(
-                    "LatticeManifestRefused", "Node %s has refused the control plane's manifest, and uses an earlier one."
+                    "LatticeManifestRefused",
+                    "Node %s has refused the control plane's manifest, and uses an earlier one."
                             .formatted(node),
                     "Its log names the errors.");
         }
@@ -360,9 +364,32 @@ findings.problem("The nodes belong to clusters with different names.", "Give cli
             findings.warning(
                     "The nodes run different versions: %s.".formatted(String.join(", ", versions)),
                     "Finish the upgrade.");
-        } else if (reports.stream().filter(NodeReport::hasVitals).map(report -> report.getVitals().getOwnLevel()).distinct().count() > 1) {
-findings.warning("The nodes run different builds: %s.".formatted(reports.stream().filter(NodeReport::hasVitals).map(report -> "%s knows feature level %d".formatted(report.getNode(), report.getVitals().getOwnLevel())).collect(Collectors.joining(", "))), "Finish the upgrade.");
-}
-reports.stream().filter(report -> !report.hasVitals()).forEach(report -> findings.warning("Node %s is too old to report its certificates, errors and disks.".formatted(report.getNode()), "Upgrade it. Until then, rely on the alert rules."));
+        } else if (reports.stream()
+                        .filter(NodeReport::hasVitals)
+                        .map(report -> report.getVitals().getOwnLevel())
+                        .distinct()
+                        .count()
+                > 1) {
+            findings.warning(
+                    "The nodes run different builds: %s."
+                            .formatted(
+                                    reports.stream()
+                                            .filter(NodeReport::hasVitals)
+                                            .map(report ->
+                                                    "%s knows feature level %d"
+                                                            .formatted(
+                                                                    report.getNode(),
+                                                                    report.getVitals()
+                                                                            .getOwnLevel()))
+                                            .collect(Collectors.joining(", "))),
+                    "Finish the upgrade.");
+        }
+        reports.stream()
+                .filter(report -> !report.hasVitals())
+                .forEach(report ->
+                        findings.warning(
+                                "Node %s is too old to report its certificates, errors and disks."
+                                        .formatted(report.getNode()),
+                                "Upgrade it. Until then, rely on the alert rules."));
     }
 }

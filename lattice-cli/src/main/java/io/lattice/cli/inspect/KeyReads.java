@@ -54,8 +54,8 @@ public final class KeyReads {
     }
 
     public BrowseResponse browse(BrowseRequest request) throws IOException, InterruptedException {
-        return read((node, local) ->
-                node.browse(request.toBuilder().setSerializable(local).build()));
+        return read(
+                (node, local) -> node.browse(request.toBuilder().setSerializable(local).build()));
     }
 
     public SearchResponse search(SearchRequest request) throws IOException, InterruptedException {
@@ -69,8 +69,8 @@ public final class KeyReads {
     }
 
     HistoryResponse history(HistoryRequest request) throws IOException, InterruptedException {
-        return read((node, local) ->
-                node.history(request.toBuilder().setSerializable(local).build()));
+        return read(
+                (node, local) -> node.history(request.toBuilder().setSerializable(local).build()));
     }
 
     ChangesResponse changes(ChangesRequest request) throws IOException, InterruptedException {

@@ -64,7 +64,9 @@ public final class LoadRates {
                 .setWritesPerSecond(
                         rate.getWritesPerSecond() + (WRITES.contains(row.getMethod()) ? calls : 0))
                 .setErrorsPerSecond(rate.getErrorsPerSecond() + (double) row.getErrors() / seconds)
-                .setRefusedPerSecond(rate.getRefusedPerSecond() + (double) row.getRefused() / seconds).setEventsPerSecond(rate.getEventsPerSecond() + (double) row.getEvents() / seconds)
+                .setRefusedPerSecond(
+                        rate.getRefusedPerSecond() + (double) row.getRefused() / seconds)
+                .setEventsPerSecond(rate.getEventsPerSecond() + (double) row.getEvents() / seconds)
                 .setReceivedBytesPerSecond(
                         rate.getReceivedBytesPerSecond()
                                 + (double) row.getReceivedBytes() / seconds)

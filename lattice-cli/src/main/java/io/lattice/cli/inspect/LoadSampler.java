@@ -33,7 +33,7 @@ public final class LoadSampler {
             new LinkedHashMap<>();
     private final Map<Nodes.Route, LoadResponse> previous = new HashMap<>();
     private boolean discovered;
-private CompletableFuture<Void> refresh = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> refresh = CompletableFuture.completedFuture(null);
 
     /// What the nodes have counted since the previous sample.
     ///
@@ -55,10 +55,10 @@ private CompletableFuture<Void> refresh = CompletableFuture.completedFuture(null
                 discovered = nodes.reports().stream().anyMatch(answer -> answer.value() != null);
             }
             List<Nodes.Route> routes = nodes.routes();
-inFlight.keySet().retainAll(routes);
-routes.forEach(route -> inFlight.computeIfAbsent(route, this::ask));
-awaitResponses(wait);
-return collect(routes);
+            inFlight.keySet().retainAll(routes);
+            routes.forEach(route -> inFlight.computeIfAbsent(route, this::ask));
+            awaitResponses(wait);
+            return collect(routes);
         } finally {
             sampling.unlock();
         }
@@ -97,9 +97,9 @@ return collect(routes);
         }
         Nodes.requireAccepted(answers);
         if (refresh.isDone() && answers.stream().anyMatch(answer -> answer.failure() != null)) {
-refresh = nodes.refresh();
-}
-// Two endpoints may lead to the same node.
+            refresh = nodes.refresh();
+        }
+        // Two endpoints may lead to the same node.
         Map<String, LoadResponse> byNode = new TreeMap<>();
         for (Nodes.Answer<LoadResponse> answer : answers) {
             if (answer.value() != null) {

@@ -28,7 +28,9 @@ public final class RecentChanges {
             throws IOException, InterruptedException {
         long began = System.nanoTime();
         ChangesRequest.Builder request =
-                ChangesRequest.newBuilder().setPrefix(query.getPrefix()).setFilter(query.getFilter());
+                ChangesRequest.newBuilder()
+                        .setPrefix(query.getPrefix())
+                        .setFilter(query.getFilter());
         ChangesRequest nothing =
                 request.setFirstRevision(Long.MAX_VALUE)
                         .setLastRevision(query.getLastRevision())

@@ -24,7 +24,8 @@ public final class RevisionTimes {
                             ? "a revision, because the history records no times"
                             : "a time from %s on, where the history begins"
                                     .formatted(Moments.format(history.getEarliestSecond()));
-            throw new IOException("found %s; allowed %s".formatted(Moments.format(second), allowed));
+            throw new IOException(
+                    "found %s; allowed %s".formatted(Moments.format(second), allowed));
         }
         return history.getRevisionAt();
     }

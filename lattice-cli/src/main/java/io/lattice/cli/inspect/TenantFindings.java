@@ -1,54 +1,62 @@
 package io.lattice.cli.inspect;
 
-import java.util.HashSet;
-import java.time.Duration;
-import io.lattice.proto.inspect.NodeReport;
 import io.lattice.cli.terminal.Table;
-import java.util.List;
-import java.util.TreeMap;
-import io.lattice.proto.inspect.TenantReport;
-import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.admin.TenantBackup;
-import io.lattice.server.time.Durations;
-import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.admin.TenantProblem;
-import java.util.Set;
-import java.util.Map;
-import io.lattice.proto.inspect.BackupReport;
+import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.console.NodeView;
-
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.inspect.BackupReport;
+import io.lattice.proto.inspect.NodeReport;
+import io.lattice.proto.inspect.TenantReport;
+import io.lattice.server.time.Durations;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 
 /// Judges the tenants of a cluster: their alarms, quotas, data and backups.
 record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
-private static final double QUOTA_SHARE_MAX = 0.8;
-private static final long BACKUP_DELAY_SECONDS_MAX = 60;
-private static final long GAP_SECONDS_MAX = 3_600;
-private static final long STALLED_SECONDS_MAX = 300;
+    private static final double QUOTA_SHARE_MAX = 0.8;
+    private static final long BACKUP_DELAY_SECONDS_MAX = 60;
+    private static final long GAP_SECONDS_MAX = 3_600;
+    private static final long STALLED_SECONDS_MAX = 300;
 
-/// Checks all but the alarms, which are more urgent.
-void checkProtection(List<NodeReport> reports) {
-view.getTenantsList().forEach(this::checkBackup);
-checkBackupTargets(reports);
-checkImports(reports);
-checkTenantData(reports);
-view.getTenantsList().forEach(tenant -> checkGrowth(tenant, reports));
-}
+    /// Checks all but the alarms, which are more urgent.
+    void checkProtection(List<NodeReport> reports) {
+        view.getTenantsList().forEach(this::checkBackup);
+        checkBackupTargets(reports);
+        checkImports(reports);
+        checkTenantData(reports);
+        view.getTenantsList().forEach(tenant -> checkGrowth(tenant, reports));
+    }
 
-private void checkGrowth(TenantReport tenant, List<NodeReport> reports) {
-reports.stream().map(report -> report.getVitals().getQuotaSecondsMap().get(tenant.getName())).filter(seconds -> seconds != null && seconds > 0).min(Long::compare).ifPresent(seconds ->
-findings.warning("At its recent rate, tenant %s reaches its quota in %s.".formatted(tenant.getName(), FindingList.time(seconds)), usageAdvice(tenant) + " Compact its history, or raise the quota."));
-}
+    private void checkGrowth(TenantReport tenant, List<NodeReport> reports) {
+        reports.stream()
+                .map(report -> report.getVitals().getQuotaSecondsMap().get(tenant.getName()))
+                .filter(seconds -> seconds != null && seconds > 0)
+                .min(Long::compare)
+                .ifPresent(seconds ->
+                        findings.warning(
+                                "At its recent rate, tenant %s reaches its quota in %s."
+                                        .formatted(tenant.getName(), FindingList.time(seconds)),
+                                usageAdvice(tenant) + " Compact its history, or raise the quota."));
+    }
 
     void checkAlarms(TenantReport tenant) {
         if (tenant.getAlarmsList().contains(AlarmType.CORRUPT.name())) {
             findings.problem(
-                    "LatticeMemberCorrupt", "Tenant %s has the alarm CORRUPT, and its writes are refused."
+                    "LatticeMemberCorrupt",
+                    "Tenant %s has the alarm CORRUPT, and its writes are refused."
                             .formatted(tenant.getName()),
                     "`etcdctl alarm list` names the member. Follow docs/troubleshooting.md.");
         }
         if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
             findings.problem(
-                    "LatticeNoSpace", "Tenant %s is full, and its writes are refused.".formatted(tenant.getName()),
+                    "LatticeNoSpace",
+                    "Tenant %s is full, and its writes are refused.".formatted(tenant.getName()),
                     usageAdvice(tenant) + " Follow docs/free-space.md.");
         } else if (tenant.getQuotaBytes() > 0
                 && tenant.getStoredBytes() > QUOTA_SHARE_MAX * (double) tenant.getQuotaBytes()) {
@@ -95,26 +103,34 @@ findings.warning("At its recent rate, tenant %s reaches its quota in %s.".format
     private void checkBackup(TenantReport tenant) {
         BackupReport backup = tenant.getBackup();
         String advice = "`lattice backup status` shows the details.";
-if (tenant.hasGapSeconds() && tenant.getGapSeconds() < GAP_SECONDS_MAX) {
-findings.warning("LatticeBackupGap", "The backup of tenant %s got a gap %s ago, whose revisions cannot be restored.".formatted(tenant.getName(), FindingList.time(tenant.getGapSeconds())), advice);
-}
+        if (tenant.hasGapSeconds() && tenant.getGapSeconds() < GAP_SECONDS_MAX) {
+            findings.warning(
+                    "LatticeBackupGap",
+                    "The backup of tenant %s got a gap %s ago, whose revisions cannot be restored."
+                            .formatted(tenant.getName(), FindingList.time(tenant.getGapSeconds())),
+                    advice);
+        }
         if (backup.getState() == TenantBackup.State.FAILING) {
             findings.problem(
-                    "LatticeBackupFailing", "The backup of tenant %s fails.".formatted(tenant.getName()),
+                    "LatticeBackupFailing",
+                    "The backup of tenant %s fails.".formatted(tenant.getName()),
                     backup.getDecision().isEmpty()
                             ? advice
                             : "The cause is that %s.".formatted(backup.getDecision()));
         } else if (backup.getLagSeconds()
                 > backup.getIntervalSeconds() + BACKUP_DELAY_SECONDS_MAX) {
             findings.problem(
-                    "LatticeBackupLags", "The backup of tenant %s is %s behind."
+                    "LatticeBackupLags",
+                    "The backup of tenant %s is %s behind."
                             .formatted(
                                     tenant.getName(),
                                     Durations.format(Duration.ofSeconds(backup.getLagSeconds()))),
                     advice);
-        } else if (backup.getState() == TenantBackup.State.NO_BASE || backup.getState() == TenantBackup.State.WAITING_FOR_UPGRADE) {
+        } else if (backup.getState() == TenantBackup.State.NO_BASE
+                || backup.getState() == TenantBackup.State.WAITING_FOR_UPGRADE) {
             findings.warning(
-                    "LatticeBackupNotRestorable", "Tenant %s cannot be restored until its backup has a base."
+                    "LatticeBackupNotRestorable",
+                    "Tenant %s cannot be restored until its backup has a base."
                             .formatted(tenant.getName()),
                     advice);
         }
@@ -135,8 +151,10 @@ findings.warning("LatticeBackupGap", "The backup of tenant %s got a gap %s ago, 
                         "Node %s has no backup.to, so its groups are not backed up while it leads them."
                                 .formatted(report.getNode());
                 String advice = "Give all nodes the same section `backup`.";
-                boolean leads = report.getGroupsList().stream().anyMatch(group -> group.getLeader().equals(report.getNode()));
-findings.add(leads, "LatticeBackupNotConfigured", text, advice);
+                boolean leads =
+                        report.getGroupsList().stream()
+                                .anyMatch(group -> group.getLeader().equals(report.getNode()));
+                findings.add(leads, "LatticeBackupNotConfigured", text, advice);
             }
         }
     }
@@ -160,11 +178,11 @@ findings.add(leads, "LatticeBackupNotConfigured", text, advice);
         stalled.forEach((tenant, seconds) -> {
             if (seconds > STALLED_SECONDS_MAX) {
                 findings.warning(
-                        "LatticeStandbyStalled", "The standby or restore of tenant %s has made no progress for %s."
+                        "LatticeStandbyStalled",
+                        "The standby or restore of tenant %s has made no progress for %s."
                                 .formatted(tenant, Durations.format(Duration.ofSeconds(seconds))),
                         "Run its `lattice backup follow` or `lattice backup restore` again, and read its output.");
             }
         });
     }
-
 }

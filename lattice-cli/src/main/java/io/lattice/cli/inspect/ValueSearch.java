@@ -55,7 +55,9 @@ public final class ValueSearch {
                 BrowseRequest.newBuilder()
                         .setPrefix(query.getPrefix())
                         .setRevision(
-                                query.hasFrom() ? query.getFrom().getSnapshot() : query.getRevision())
+                                query.hasFrom()
+                                        ? query.getFrom().getSnapshot()
+                                        : query.getRevision())
                         .setLimit(1)
                         .build();
         BrowseResponse counted = reads.browse(first);

@@ -26,8 +26,7 @@ public final class WatchStreams {
     /// Asks the same nodes which clients renew the leases of a request.
     public static WatchersView renewers(Nodes nodes, WatchersRequest request) throws IOException {
         WatchersRequest noStreams = request.toBuilder().setFrom(Long.MAX_VALUE).build();
-        return joined(
-                nodes, nodes.askAll(nodes.routes(), (_, stub) -> stub.watchers(noStreams)));
+        return joined(nodes, nodes.askAll(nodes.routes(), (_, stub) -> stub.watchers(noStreams)));
     }
 
     private static WatchersView joined(Nodes nodes, List<Nodes.Answer<WatchersResponse>> answers)

@@ -41,8 +41,8 @@ final class CatalogRebuildCommand extends AdminCommand {
             throw misused("exactly one of --from-node and --keep is needed");
         }
         // The conflict is what keeps the nodes in different lives.
-cluster.allowSeveralLives();
-RebuildCatalogRequest.Builder request =
+        cluster.allowSeveralLives();
+        RebuildCatalogRequest.Builder request =
                 RebuildCatalogRequest.newBuilder().setFromNode(node).setKeep(keep);
         RebuildCatalogResponse plan = cluster.admin(admin -> admin.rebuildCatalog(request.build()));
         plan.getChangesList().forEach(out()::println);

@@ -26,7 +26,7 @@ abstract class MaintenanceCommand extends ClusterCommand {
     protected final int run() throws IOException, InterruptedException {
         try (EtcdClient client = new EtcdClient(address(name))) {
             client.requireOneCluster();
-run(client, name);
+            run(client, name);
         }
         return ExitCode.OK;
     }

@@ -34,7 +34,7 @@ final class TenantText {
                     known ? tenant.getLeases() : "-");
         }
         table.print(out, columns);
-tenants.forEach(tenant -> printProblem(tenant, out));
+        tenants.forEach(tenant -> printProblem(tenant, out));
     }
 
     private static void printProblem(TenantStatus tenant, PrintWriter out) {

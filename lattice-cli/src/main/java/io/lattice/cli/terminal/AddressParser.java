@@ -1,8 +1,8 @@
 package io.lattice.cli.terminal;
 
+import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.ClusterPin;
 import io.lattice.cli.client.Transport;
-import io.lattice.cli.client.ClusterAddress;
 import io.lattice.gateway.wire.HostPort;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -17,7 +17,7 @@ import picocli.CommandLine.ParameterException;
 /// The methods throw [ParameterException] for a wrong value.
 public final class AddressParser {
     private final CommandSpec spec;
-private final Transport transport;
+    private final Transport transport;
 
     /// The option that names one of several clusters, or null if the options have etcdctl's names.
     private final @Nullable String side;
@@ -30,9 +30,9 @@ private final Transport transport;
     /// Creates a parser whose addresses have certain timeouts and TLS settings.
     ///
     /// @param side the option with the endpoints of one of several clusters, such as `--from`, with which
-///     its other options begin; otherwise null
+    ///     its other options begin; otherwise null
     public AddressParser(CommandSpec spec, @Nullable String side, Transport transport) {
-this.transport = transport;
+        this.transport = transport;
         this.spec = spec;
         this.side = side;
     }
@@ -56,12 +56,15 @@ this.transport = transport;
                 urls(
                         side == null ? "--endpoints" : side,
                         endpoints,
-                        ca != null || certificate != null || transport.wantsTls() ? "https" : "http");
+                        ca != null || certificate != null || transport.wantsTls()
+                                ? "https"
+                                : "http");
         String name =
                 side == null
                         ? String.join(",", urls.stream().map(URI::getAuthority).toList())
                         : side;
-        return new ClusterAddress(name, urls, ca, certificate, key, login, null, transport, new ClusterPin());
+        return new ClusterAddress(
+                name, urls, ca, certificate, key, login, null, transport, new ClusterPin());
     }
 
     /// Parses the URLs of an option, and leaves out repetitions.
@@ -93,7 +96,7 @@ this.transport = transport;
     /// Returns the login, or null without a user.
     ///
     /// @param user the name if there is a password, and otherwise `NAME:PASSWORD`, or a name whose
-///     password is asked for
+    ///     password is asked for
     public ClusterAddress.@Nullable Login login(@Nullable String user, @Nullable String password) {
         if (user == null) {
             return null;
@@ -102,18 +105,23 @@ this.transport = transport;
             return new ClusterAddress.Login.Password(user, password);
         }
         int colon = user.indexOf(':');
-        String typed = colon < 0 && !user.isEmpty() ? Terminals.askPassword(side == null ? "Password: " : "Password for %s: ".formatted(side)) : null;
-if (typed != null) {
-return new ClusterAddress.Login.Password(user, typed);
-}
-if (colon < 1) {
+        String typed =
+                colon < 0 && !user.isEmpty()
+                        ? Terminals.askPassword(
+                                side == null ? "Password: " : "Password for %s: ".formatted(side))
+                        : null;
+        if (typed != null) {
+            return new ClusterAddress.Login.Password(user, typed);
+        }
+        if (colon < 1) {
             throw misused(
                     "%s: found no password, and no terminal to ask at; allowed NAME:PASSWORD%s"
                             .formatted(
                                     option("user"),
                                     side == null ? ", or NAME with --password" : ""));
         }
-        return new ClusterAddress.Login.Password(user.substring(0, colon), user.substring(colon + 1));
+        return new ClusterAddress.Login.Password(
+                user.substring(0, colon), user.substring(colon + 1));
     }
 
     private void requireReadable(String name, @Nullable Path file) {

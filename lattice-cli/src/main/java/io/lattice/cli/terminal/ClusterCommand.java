@@ -3,7 +3,6 @@ package io.lattice.cli.terminal;
 import com.google.protobuf.Message;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdException;
-import io.lattice.gateway.wire.JsonText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Map;
@@ -12,7 +11,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
@@ -48,13 +46,13 @@ public abstract class ClusterCommand implements Callable<Integer> {
     /// Prints the result, as JSON or through `text`.
     protected final void print(Message result, Consumer<PrintWriter> text) {
         OutputFormat.of(spec).print(result, () -> text.accept(out()));
-}
+    }
 
-protected final CommandSpec spec() {
-return spec;
-}
+    protected final CommandSpec spec() {
+        return spec;
+    }
 
-protected final boolean printsJson() {
+    protected final boolean printsJson() {
         return OutputFormat.of(spec).isJson();
     }
 

@@ -1,22 +1,22 @@
 package io.lattice.cli.terminal;
 
-import io.lattice.cli.client.Transport;
-import picocli.CommandLine.ParameterException;
-import io.lattice.server.etcdflags.ClientValues;
-import javax.naming.NamingException;
-import picocli.CommandLine.Mixin;
 import static io.lattice.cli.terminal.TransportOptions.orVariable;
+
 import com.google.common.base.Splitter;
-import com.google.common.base.Strings;
 import io.lattice.cli.client.ClusterAddress;
+import io.lattice.cli.client.Transport;
+import io.lattice.server.etcdflags.ClientValues;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import javax.naming.NamingException;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /// The options with which a command connects to a cluster. They are etcdctl's, and default to its
@@ -59,7 +59,8 @@ public final class ClusterConnection {
     @Option(
             names = "--user",
             paramLabel = "NAME[:PASSWORD]",
-            description = "The user, if authentication is enabled (default: ETCDCTL_USER). A missing password is asked for.")
+            description =
+                    "The user, if authentication is enabled (default: ETCDCTL_USER). A missing password is asked for.")
     private @Nullable String user;
 
     @Option(
@@ -75,69 +76,95 @@ public final class ClusterConnection {
                     "The tenant whose client to be, if the certificate selects none that the endpoints host.")
     private @Nullable String asTenant;
 
-    @Option(names = "--auth-jwt-token", paramLabel = "TOKEN", description = "A token, instead of --user.")
-private @Nullable String token;
+    @Option(
+            names = "--auth-jwt-token",
+            paramLabel = "TOKEN",
+            description = "A token, instead of --user.")
+    private @Nullable String token;
 
-@Option(names = {"--discovery-srv", "-d"}, paramLabel = "DOMAIN", description = "Find the endpoints in this domain's SRV records.")
-private @Nullable String domain;
+    @Option(
+            names = {"--discovery-srv", "-d"},
+            paramLabel = "DOMAIN",
+            description = "Find the endpoints in this domain's SRV records.")
+    private @Nullable String domain;
 
-@Option(names = "--discovery-srv-name", paramLabel = "NAME", description = "The suffix of the service in those records.")
-private @Nullable String service;
+    @Option(
+            names = "--discovery-srv-name",
+            paramLabel = "NAME",
+            description = "The suffix of the service in those records.")
+    private @Nullable String service;
 
-@Mixin private TransportOptions transport = new TransportOptions();
+    @Mixin private TransportOptions transport = new TransportOptions();
 
-/// Kept so that a command asks for its password once, and stays with one cluster.
-private @Nullable ClusterAddress address;
+    /// Kept so that a command asks for its password once, and stays with one cluster.
+    private @Nullable ClusterAddress address;
 
-/// Returns the address of the cluster.
+    /// Returns the address of the cluster.
     ///
     /// @param tenant the tenant to name in each call, or null for that of `--as-tenant`
     public ClusterAddress address(Map<String, String> environment, @Nullable String tenant) {
         if (address == null) {
-address = parse(environment);
-}
-return address.withTenant(tenant != null ? tenant : asTenant);
-}
+            address = parse(environment);
+        }
+        return address.withTenant(tenant != null ? tenant : asTenant);
+    }
 
-private ClusterAddress parse(Map<String, String> environment) {
-Transport settings = transport.transport(spec.commandLine(), environment);
-AddressParser parser = new AddressParser(spec, null, settings);
-Path trusted = path(orVariable(ca, environment, "cacert"));
-Path own = path(orVariable(certificate, environment, "cert"));
-return parser.address(endpoints(environment, trusted != null || own != null || settings.wantsTls()), trusted, own, path(orVariable(key, environment, "key")), login(parser, environment));
-}
+    private ClusterAddress parse(Map<String, String> environment) {
+        Transport settings = transport.transport(spec.commandLine(), environment);
+        AddressParser parser = new AddressParser(spec, null, settings);
+        Path trusted = path(orVariable(ca, environment, "cacert"));
+        Path own = path(orVariable(certificate, environment, "cert"));
+        return parser.address(
+                endpoints(environment, trusted != null || own != null || settings.wantsTls()),
+                trusted,
+                own,
+                path(orVariable(key, environment, "key")),
+                login(parser, environment));
+    }
 
-private ClusterAddress.@Nullable Login login(AddressParser parser, Map<String, String> environment) {
-String name = orVariable(user, environment, "user");
-String held = orVariable(token, environment, "auth-jwt-token");
-if (token != null && user != null) {
-throw new ParameterException(spec.commandLine(), "--user and --auth-jwt-token: found both; allowed one of them");
-}
-return held != null && (token != null || name == null) ? new ClusterAddress.Login.Token(held) : parser.login(name, orVariable(password, environment, "password"));
-}
+    private ClusterAddress.@Nullable Login login(
+            AddressParser parser, Map<String, String> environment) {
+        String name = orVariable(user, environment, "user");
+        String held = orVariable(token, environment, "auth-jwt-token");
+        if (token != null && user != null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--user and --auth-jwt-token: found both; allowed one of them");
+        }
+        return held != null && (token != null || name == null)
+                ? new ClusterAddress.Login.Token(held)
+                : parser.login(name, orVariable(password, environment, "password"));
+    }
 
-private List<String> endpoints(Map<String, String> environment, boolean tls) {
-if (!endpoints.isEmpty()) {
-return endpoints;
-}
-String listed = orVariable(null, environment, "endpoints");
-String searched = orVariable(domain, environment, "discovery-srv");
-if (searched == null || (domain == null && listed != null)) {
-return Splitter.on(',').trimResults().splitToList(Objects.requireNonNullElse(listed, DEFAULT_ENDPOINT));
-}
-String failure = "--discovery-srv: found no records for \"%s\"; allowed a domain with SRV records for _etcd-client%s._tcp".formatted(searched, tls ? "-ssl" : "");
-try {
-List<String> found = ClientValues.discover(searched, orVariable(service, environment, "discovery-srv-name"), tls);
-if (found.isEmpty()) {
-throw new ParameterException(spec.commandLine(), failure);
-}
-return found;
-} catch (NamingException e) {
-throw new ParameterException(spec.commandLine(), failure + ", and a name server that responds", e);
-}
-}
+    private List<String> endpoints(Map<String, String> environment, boolean tls) {
+        if (!endpoints.isEmpty()) {
+            return endpoints;
+        }
+        String listed = orVariable(null, environment, "endpoints");
+        String searched = orVariable(domain, environment, "discovery-srv");
+        if (searched == null || (domain == null && listed != null)) {
+            return Splitter.on(',')
+                    .trimResults()
+                    .splitToList(Objects.requireNonNullElse(listed, DEFAULT_ENDPOINT));
+        }
+        String failure =
+                "--discovery-srv: found no records for \"%s\"; allowed a domain with SRV records for _etcd-client%s._tcp"
+                        .formatted(searched, tls ? "-ssl" : "");
+        try {
+            List<String> found =
+                    ClientValues.discover(
+                            searched, orVariable(service, environment, "discovery-srv-name"), tls);
+            if (found.isEmpty()) {
+                throw new ParameterException(spec.commandLine(), failure);
+            }
+            return found;
+        } catch (NamingException e) {
+            throw new ParameterException(
+                    spec.commandLine(), failure + ", and a name server that responds", e);
+        }
+    }
 
-private static @Nullable Path path(@Nullable String text) {
+    private static @Nullable Path path(@Nullable String text) {
         return text == null ? null : Path.of(text);
     }
 }

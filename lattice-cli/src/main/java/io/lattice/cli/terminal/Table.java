@@ -1,18 +1,18 @@
 package io.lattice.cli.terminal;
 
-import java.util.TreeMap;
-import java.util.Collection;
-import java.util.stream.IntStream;
-import java.util.Map;
-import java.util.SortedMap;
 import io.lattice.gateway.audit.VisibleText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /// Prints rows of text in aligned columns.
 public final class Table {
@@ -23,7 +23,7 @@ public final class Table {
 
     private final List<List<String>> rows = new ArrayList<>();
     private final BitSet numeric = new BitSet();
-private int label;
+    private int label;
 
     public Table(String... heads) {
         add((Object[]) heads);
@@ -36,12 +36,12 @@ private int label;
     }
 
     /// Names the column that says what a row is about, if it is not the first. It is never left out.
-public Table labelledBy(int column) {
-label = column;
-return this;
-}
+    public Table labelledBy(int column) {
+        label = column;
+        return this;
+    }
 
-public void add(Object... cells) {
+    public void add(Object... cells) {
         rows.add(Arrays.stream(cells).map(cell -> VisibleText.line(String.valueOf(cell))).toList());
     }
 
@@ -50,45 +50,51 @@ public void add(Object... cells) {
     }
 
     /// Prints the [#lines] for a width.
-public void print(PrintWriter out, int columns) {
-lines(columns).forEach(out::println);
-}
+    public void print(PrintWriter out, int columns) {
+        lines(columns).forEach(out::println);
+    }
 
-/// Returns the lines, none of which is wider than a terminal with that many columns.
+    /// Returns the lines, none of which is wider than a terminal with that many columns.
     public List<String> lines(int columns) {
         SortedMap<Integer, Integer> widths = widths(columns);
         List<String> lines = new ArrayList<>();
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
             widths.forEach((column, width) -> {
-String cell = TextWidth.shortened(row.get(column), width);
-String padding = " ".repeat(width - TextWidth.of(cell));
-line.append(numeric.get(column) ? padding + cell : cell + padding).repeat(' ', GAP);
-});
-lines.add(line.toString().stripTrailing());
+                String cell = TextWidth.shortened(row.get(column), width);
+                String padding = " ".repeat(width - TextWidth.of(cell));
+                line.append(numeric.get(column) ? padding + cell : cell + padding).repeat(' ', GAP);
+            });
+            lines.add(line.toString().stripTrailing());
         }
         return lines;
     }
 
     /// Returns the widths of the columns that fit.
-private SortedMap<Integer, Integer> widths(int columns) {
-SortedMap<Integer, Integer> widths = new TreeMap<>();
-List<Integer> narrowest = new ArrayList<>();
-for (int column : IntStream.concat(IntStream.of(label), IntStream.range(0, rows.getFirst().size())).distinct().toArray()) {
-int width = Math.min(columns, widthOf(column));
-narrowest.add(Math.min(width, SHORTENED_WIDTH_MIN));
-if (excess(narrowest, columns) > 0) {
-break;
-}
-widths.put(column, width);
-}
-while (excess(widths.values(), columns) > 0) {
-widths.merge(Collections.max(widths.entrySet(), Map.Entry.comparingByValue()).getKey(), -1, Integer::sum);
-}
-return widths;
-}
+    private SortedMap<Integer, Integer> widths(int columns) {
+        SortedMap<Integer, Integer> widths = new TreeMap<>();
+        List<Integer> narrowest = new ArrayList<>();
+        for (int column :
+                IntStream.concat(IntStream.of(label), IntStream.range(0, rows.getFirst().size()))
+                        .distinct()
+                        .toArray()) {
+            int width = Math.min(columns, widthOf(column));
+            narrowest.add(Math.min(width, SHORTENED_WIDTH_MIN));
+            if (excess(narrowest, columns) > 0) {
+                break;
+            }
+            widths.put(column, width);
+        }
+        while (excess(widths.values(), columns) > 0) {
+            widths.merge(
+                    Collections.max(widths.entrySet(), Map.Entry.comparingByValue()).getKey(),
+                    -1,
+                    Integer::sum);
+        }
+        return widths;
+    }
 
-private int widthOf(int column) {
+    private int widthOf(int column) {
         return rows.stream().mapToInt(row -> TextWidth.of(row.get(column))).max().orElse(0);
     }
 
@@ -102,12 +108,14 @@ private int widthOf(int column) {
     }
 
     /// Prints a size that somebody has set, with a binary unit if it is a round number of those.
-public static String limit(long bytes) {
-int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
-return unit == 0 || bytes % 1_000_000 == 0 ? bytes(bytes) : "%d %ciB".formatted(bytes >> (10 * unit), "KMGT".charAt(unit - 1));
-}
+    public static String limit(long bytes) {
+        int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
+        return unit == 0 || bytes % 1_000_000 == 0
+                ? bytes(bytes)
+                : "%d %ciB".formatted(bytes >> (10 * unit), "KMGT".charAt(unit - 1));
+    }
 
-/// Prints a size with a decimal unit.
+    /// Prints a size with a decimal unit.
     public static String bytes(long bytes) {
         List<String> units = List.of("B", "KB", "MB", "GB", "TB");
         int unit = (int) Math.min(units.size() - 1, Math.log10(Math.max(1, (double) bytes)) / 3);

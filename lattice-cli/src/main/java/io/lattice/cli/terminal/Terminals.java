@@ -1,14 +1,14 @@
 package io.lattice.cli.terminal;
 
-import java.io.InputStreamReader;
-import java.io.BufferedReader;
-import org.jspecify.annotations.Nullable;
 import com.google.common.primitives.Ints;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,10 +26,10 @@ public final class Terminals {
     /// Opens the terminal, whose writer does not escape anything.
     public static Terminal open() throws IOException {
         return builder().build();
-}
+    }
 
-private static TerminalBuilder builder() {
-return TerminalBuilder.builder()
+    private static TerminalBuilder builder() {
+        return TerminalBuilder.builder()
                 .system(true)
                 .provider("ffm")
                 .dumb(false)
@@ -38,25 +38,27 @@ return TerminalBuilder.builder()
     }
 
     /// Asks for a password without echo, also if the output goes to a pipe. Returns null if the input is no terminal.
-static @Nullable String askPassword(String prompt) {
-try (Terminal terminal = builder().systemOutput(TerminalBuilder.SystemOutput.SysErrOrSysOut).build()) {
-boolean echoed = terminal.echo(false);
-try {
-terminal.writer().print(prompt);
-terminal.flush();
-return new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-} finally {
-terminal.echo(echoed);
-terminal.writer().println();
-terminal.flush();
-}
-} catch (IOException | IllegalStateException e) {
-LOG.debug("there is no terminal", e);
-return null;
-}
-}
+    static @Nullable String askPassword(String prompt) {
+        try (Terminal terminal =
+                builder().systemOutput(TerminalBuilder.SystemOutput.SysErrOrSysOut).build()) {
+            boolean echoed = terminal.echo(false);
+            try {
+                terminal.writer().print(prompt);
+                terminal.flush();
+                return new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
+                        .readLine();
+            } finally {
+                terminal.echo(echoed);
+                terminal.writer().println();
+                terminal.flush();
+            }
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("there is no terminal", e);
+            return null;
+        }
+    }
 
-/// Returns the variable `COLUMNS`, or else the terminal's width, or else [#UNLIMITED].
+    /// Returns the variable `COLUMNS`, or else the terminal's width, or else [#UNLIMITED].
     static int columns(Map<String, String> environment) {
         Integer given = Ints.tryParse(environment.getOrDefault("COLUMNS", ""));
         if (given != null) {

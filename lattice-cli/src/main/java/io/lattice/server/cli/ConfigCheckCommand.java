@@ -1,12 +1,12 @@
 package io.lattice.server.cli;
 
-import java.util.List;
-import java.util.ArrayList;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -38,7 +38,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
         try {
             LatticeConfig config = ConfigLoader.load(file, environment, Map.of());
             requireConsistent(config);
-PrintWriter out = spec.commandLine().getOut();
+            PrintWriter out = spec.commandLine().getOut();
             ConfigLoader.notices(config).forEach(notice -> out.println(file + ": note: " + notice));
             out.printf(
                     "%s: valid: node %s of cluster %s, %s, client port %s%n",
@@ -55,17 +55,22 @@ PrintWriter out = spec.commandLine().getOut();
     }
 
     private void requireConsistent(LatticeConfig config) throws ConfigException {
-List<ConfigException.Problem> problems = new ArrayList<>(config.contradictions());
-String unusable = config.backup().s3().credentialsProblem(environment);
-if (unusable != null) {
-problems.add(new ConfigException.Problem(file.toString(), "backup.s3_credentials_path", "no credentials (%s)".formatted(unusable), "a section [default] with aws_access_key_id and aws_secret_access_key"));
-}
-if (!problems.isEmpty()) {
-throw new ConfigException(problems);
-}
-}
+        List<ConfigException.Problem> problems = new ArrayList<>(config.contradictions());
+        String unusable = config.backup().s3().credentialsProblem(environment);
+        if (unusable != null) {
+            problems.add(
+                    new ConfigException.Problem(
+                            file.toString(),
+                            "backup.s3_credentials_path",
+                            "no credentials (%s)".formatted(unusable),
+                            "a section [default] with aws_access_key_id and aws_secret_access_key"));
+        }
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+    }
 
-private static String voters(LatticeConfig config) {
+    private static String voters(LatticeConfig config) {
         return config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR
                         || !config.cluster().join().isEmpty()
                 ? "placed by the manifest"

@@ -62,7 +62,9 @@ final class CpApplyCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Show what would change, and change nothing.")
     private boolean dryRun;
 
-    @Option(names = {"--yes", "-y"}, description = "Don't ask.")
+    @Option(
+            names = {"--yes", "-y"},
+            description = "Don't ask.")
     private boolean yes;
 
     @Option(names = "--prune", description = "Delete the documents that the files don't have.")

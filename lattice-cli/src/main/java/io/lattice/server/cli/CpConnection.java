@@ -1,6 +1,5 @@
 package io.lattice.server.cli;
 
-import io.lattice.server.etcdflags.ClientValues;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.terminal.AddressParser;
 import io.lattice.cp.client.ClientTls;
@@ -12,6 +11,7 @@ import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.etcdflags.ClientValues;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -60,10 +60,13 @@ final class CpConnection {
     @Option(names = "--key", paramLabel = "FILE", description = "The certificate's key.")
     private @Nullable Path key;
 
-    @Option(names = {"--command-timeout", "--dial-timeout"}, paramLabel = "TIME", description = "How long a request to one endpoint may take (default: 5s).")
-private List<String> timeouts = new ArrayList<>();
+    @Option(
+            names = {"--command-timeout", "--dial-timeout"},
+            paramLabel = "TIME",
+            description = "How long a request to one endpoint may take (default: 5s).")
+    private List<String> timeouts = new ArrayList<>();
 
-/// Opens a client for the control plane that the options name.
+    /// Opens a client for the control plane that the options name.
     ///
     /// @throws ConfigException if the configuration file is invalid
     /// @throws IOException if the certificates cannot be used
@@ -124,18 +127,20 @@ private List<String> timeouts = new ArrayList<>();
             tls = new ClientTls(material.keyManager(), material.trustManager());
         }
         return new ControlPlaneClient(urls, tls, prefix, patience(), System::nanoTime);
-}
+    }
 
-/// A request includes its connection, so the two timeouts add up.
-private Duration patience() {
-Duration sum = Duration.ZERO;
-for (String text : timeouts) {
-Duration time = ClientValues.duration(text);
-if (time == null || !time.isPositive() || time.toDays() > 0) {
-throw misused("--command-timeout: found \"%s\"; allowed a time such as 500ms, 5s or 1m, below 24h".formatted(text));
-}
-sum = sum.plus(time);
-}
-return sum.isZero() ? PATIENCE : sum;
-}
+    /// A request includes its connection, so the two timeouts add up.
+    private Duration patience() {
+        Duration sum = Duration.ZERO;
+        for (String text : timeouts) {
+            Duration time = ClientValues.duration(text);
+            if (time == null || !time.isPositive() || time.toDays() > 0) {
+                throw misused(
+                        "--command-timeout: found \"%s\"; allowed a time such as 500ms, 5s or 1m, below 24h"
+                                .formatted(text));
+            }
+            sum = sum.plus(time);
+        }
+        return sum.isZero() ? PATIENCE : sum;
+    }
 }

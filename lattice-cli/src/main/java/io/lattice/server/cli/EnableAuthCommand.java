@@ -26,7 +26,6 @@ import picocli.CommandLine.Spec;
 /// may run it at once, and it may be ended and run again at any time.
 @Command(
         name = "enable-auth",
-        
         sortOptions = false,
         description = {
             "Turn on authentication, and give the user root the password in ETCDCTL_PASSWORD.",
@@ -59,10 +58,10 @@ final class EnableAuthCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "ETCDCTL_PASSWORD: found nothing; allowed the password for the user root");
         }
-        
+
         try (EtcdClient cluster = new EtcdClient(connection.address(anonymous, null))) {
             cluster.requireOneCluster();
-ensureEnabled(cluster, password);
+            ensureEnabled(cluster, password);
         }
         spec.commandLine().getOut().println("lattice: authentication is on");
         return Main.DONE;

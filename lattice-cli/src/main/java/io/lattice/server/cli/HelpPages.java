@@ -1,104 +1,148 @@
 package io.lattice.server.cli;
 
-import java.io.UncheckedIOException;
-import picocli.CommandLine.Help;
 import com.google.common.base.Splitter;
-import java.util.List;
-import java.util.LinkedHashMap;
-import java.nio.charset.StandardCharsets;
-import io.lattice.server.config.NameDistance;
-import picocli.CommandLine.ParameterException;
-import java.io.IOException;
-import picocli.CommandLine;
-import java.util.stream.Collectors;
-import picocli.CommandLine.Model.CommandSpec;
-import java.util.Map;
+import com.google.common.io.Resources;
 import io.lattice.gateway.audit.VisibleText;
+import io.lattice.server.config.NameDistance;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
-import com.google.common.io.Resources;
 
 /// Gives all help pages one layout: grouped commands, the connection options apart, and examples.
 final class HelpPages {
-private static final int TYPOS_MAX = 2;
+    private static final int TYPOS_MAX = 2;
 
-/// The headings of the main page, with their commands.
-static final List<Group> GROUPS = List.of(
-new Group("Run a node", "start init config resize enable-auth"),
-new Group("Look into a cluster", "status top du history console"),
-new Group("Manage tenants, nodes and groups", "tenant cluster node group balance catalog cp"),
-new Group("Back up and recover", "backup undo snapshot keyring encryption"),
-new Group("Move from etcd", "check-takeover migrate"),
-new Group("About this program", "version completion help"));
+    /// The headings of the main page, with their commands.
+    static final List<Group> GROUPS =
+            List.of(
+                    new Group("Run a node", "start init config resize enable-auth"),
+                    new Group("Look into a cluster", "status top du history console"),
+                    new Group(
+                            "Manage tenants, nodes and groups",
+                            "tenant cluster node group balance catalog cp"),
+                    new Group("Back up and recover", "backup undo snapshot keyring encryption"),
+                    new Group("Move from etcd", "check-takeover migrate"),
+                    new Group("About this program", "version completion help"));
 
-record Group(String heading, List<String> commands) {
-Group(String heading, String commands) {
-this(heading, Splitter.on(' ').splitToList(commands));
-}
-}
+    record Group(String heading, List<String> commands) {
+        Group(String heading, String commands) {
+            this(heading, Splitter.on(' ').splitToList(commands));
+        }
+    }
 
-private HelpPages() {}
+    private HelpPages() {}
 
-/// Sets the layout of a command and of all below it.
-static void install(CommandLine command) {
-Map<String, CommandLine.IHelpSectionRenderer> sections = command.getHelpSectionMap();
-if (command.getParent() == null) {
-sections.remove(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING);
-sections.put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, HelpPages::groups);
-}
-sections.put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, HelpPages::options);
-sections.put(UsageMessageSpec.SECTION_KEY_FOOTER_HEADING, help -> examples(help.commandSpec()).stream().collect(Collectors.joining("\n  ", "\nExamples:\n  ", "\n")));
-command.getCommandSpec().usageMessage().abbreviateSynopsis(true);
-command.getSubcommands().values().forEach(HelpPages::install);
-}
+    /// Sets the layout of a command and of all below it.
+    static void install(CommandLine command) {
+        Map<String, CommandLine.IHelpSectionRenderer> sections = command.getHelpSectionMap();
+        if (command.getParent() == null) {
+            sections.remove(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING);
+            sections.put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, HelpPages::groups);
+        }
+        sections.put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, HelpPages::options);
+        sections.put(
+                UsageMessageSpec.SECTION_KEY_FOOTER_HEADING,
+                help ->
+                        examples(help.commandSpec()).stream()
+                                .collect(Collectors.joining("\n  ", "\nExamples:\n  ", "\n")));
+        command.getCommandSpec().usageMessage().abbreviateSynopsis(true);
+        command.getSubcommands().values().forEach(HelpPages::install);
+    }
 
-private static String groups(Help help) {
-StringBuilder text = new StringBuilder();
-for (Group group : GROUPS) {
-Map<String, Help> commands = new LinkedHashMap<>();
-group.commands().forEach(name -> commands.put(name, help.subcommands().get(name)));
-text.append('\n').append(group.heading()).append(":\n").append(help.commandList(commands));
-}
-return text.toString();
-}
+    private static String groups(Help help) {
+        StringBuilder text = new StringBuilder();
+        for (Group group : GROUPS) {
+            Map<String, Help> commands = new LinkedHashMap<>();
+            group.commands().forEach(name -> commands.put(name, help.subcommands().get(name)));
+            text.append('\n')
+                    .append(group.heading())
+                    .append(":\n")
+                    .append(help.commandList(commands));
+        }
+        return text.toString();
+    }
 
-private static String options(Help help) {
-List<OptionSpec> connection = help.commandSpec().mixins().values().stream().filter(mixin -> mixin.findOption("--command-timeout") != null).flatMap(mixin -> mixin.options().stream()).toList();
-List<OptionSpec> own = help.commandSpec().options().stream().filter(option -> !option.hidden() && !connection.contains(option)).toList();
-return "\nOptions:\n" + help.optionListExcludingGroups(own) + (connection.isEmpty() ? "" : "\nConnection:\n" + help.optionListExcludingGroups(connection));
-}
+    private static String options(Help help) {
+        List<OptionSpec> connection =
+                help.commandSpec().mixins().values().stream()
+                        .filter(mixin -> mixin.findOption("--command-timeout") != null)
+                        .flatMap(mixin -> mixin.options().stream())
+                        .toList();
+        List<OptionSpec> own =
+                help.commandSpec().options().stream()
+                        .filter(option -> !option.hidden() && !connection.contains(option))
+                        .toList();
+        return "\nOptions:\n"
+                + help.optionListExcludingGroups(own)
+                + (connection.isEmpty()
+                        ? ""
+                        : "\nConnection:\n" + help.optionListExcludingGroups(connection));
+    }
 
-/// Returns the lines of `examples.txt` for a command. A parent gets the first three of its commands.
-static List<String> examples(CommandSpec command) {
-try {
-return Resources.readLines(Resources.getResource(HelpPages.class, "examples.txt"), StandardCharsets.UTF_8).stream().filter(line -> (line + " ").startsWith(command.qualifiedName() + " ")).limit(3).toList();
-} catch (IOException e) {
-throw new UncheckedIOException(e);
-}
-}
+    /// Returns the lines of `examples.txt` for a command. A parent gets the first three of its commands.
+    static List<String> examples(CommandSpec command) {
+        try {
+            return Resources.readLines(
+                            Resources.getResource(HelpPages.class, "examples.txt"),
+                            StandardCharsets.UTF_8)
+                    .stream()
+                    .filter(line -> (line + " ").startsWith(command.qualifiedName() + " "))
+                    .limit(3)
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
-/// Prints a mistake in a command line as one line, and returns the exit code.
-static int explain(ParameterException mistake) {
-CommandLine command = mistake.getCommandLine();
-String text = String.valueOf(mistake.getMessage()).replaceFirst("^Error: ", "");
-if (mistake instanceof UnmatchedArgumentException unmatched) {
-text = unknown(unmatched);
-}
-command.getErr().printf("lattice: %s. See `%s --help`.%n", VisibleText.line(text.replaceFirst("\\.$", "")), command.getCommandSpec().qualifiedName());
-if (!command.getSubcommands().isEmpty() && !(mistake instanceof UnmatchedArgumentException)) {
-command.usage(command.getErr());
-}
-return Main.MISUSED;
-}
+    /// Prints a mistake in a command line as one line, and returns the exit code.
+    static int explain(ParameterException mistake) {
+        CommandLine command = mistake.getCommandLine();
+        String text = String.valueOf(mistake.getMessage()).replaceFirst("^Error: ", "");
+        if (mistake instanceof UnmatchedArgumentException unmatched) {
+            text = unknown(unmatched);
+        }
+        command.getErr()
+                .printf(
+                        "lattice: %s. See `%s --help`.%n",
+                        VisibleText.line(text.replaceFirst("\\.$", "")),
+                        command.getCommandSpec().qualifiedName());
+        if (!command.getSubcommands().isEmpty()
+                && !(mistake instanceof UnmatchedArgumentException)) {
+            command.usage(command.getErr());
+        }
+        return Main.MISUSED;
+    }
 
-/// Names only the first argument, without its value. The others may include a password.
-private static String unknown(UnmatchedArgumentException mistake) {
-String word = mistake.getUnmatched().stream().findFirst().orElse("").replaceFirst("(?s)=.*", "");
-CommandLine command = mistake.getCommandLine();
-if (word.startsWith("-")) {
-return "found the unknown option " + word + command.getCommandSpec().optionsMap().keySet().stream().filter(name -> word.length() > 2 * TYPOS_MAX && NameDistance.between(name, word) <= TYPOS_MAX).findFirst().map("; perhaps you mean "::concat).orElse("");
-}
-return command.getSubcommands().isEmpty() ? "found the surplus argument \"%s\"".formatted(word) : "found the unknown command \"%s\"; allowed %s".formatted(word, String.join(", ", command.getSubcommands().keySet()));
-}
+    /// Names only the first argument, without its value. The others may include a password.
+    private static String unknown(UnmatchedArgumentException mistake) {
+        String word =
+                mistake.getUnmatched().stream().findFirst().orElse("").replaceFirst("(?s)=.*", "");
+        CommandLine command = mistake.getCommandLine();
+        if (word.startsWith("-")) {
+            return "found the unknown option "
+                    + word
+                    + command.getCommandSpec().optionsMap().keySet().stream()
+                            .filter(name ->
+                                    word.length() > 2 * TYPOS_MAX
+                                            && NameDistance.between(name, word) <= TYPOS_MAX)
+                            .findFirst()
+                            .map("; perhaps you mean "::concat)
+                            .orElse("");
+        }
+        return command.getSubcommands().isEmpty()
+                ? "found the surplus argument \"%s\"".formatted(word)
+                : "found the unknown command \"%s\"; allowed %s"
+                        .formatted(word, String.join(", ", command.getSubcommands().keySet()));
+    }
 }

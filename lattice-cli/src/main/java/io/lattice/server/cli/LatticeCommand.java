@@ -1,11 +1,10 @@
 package io.lattice.server.cli;
 
-import io.lattice.cli.terminal.OutputFormat;
-import java.util.Set;
 import io.lattice.cli.backup.commands.BackupCommands;
 import io.lattice.cli.console.ConsoleCommand;
 import io.lattice.cli.inspect.commands.InspectCommands;
 import io.lattice.cli.tenants.TenantCommands;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.ParentCommand;
 import io.lattice.cli.terminal.Subcommand;
 import java.io.PrintWriter;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
@@ -35,15 +35,21 @@ import picocli.CommandLine.TypeConversionException;
         })
 final class LatticeCommand extends ParentCommand {
     /// These run until they are stopped or print a text of their own kind, so they have no result for JSON.
-static final Set<String> WITHOUT_RESULT = Set.of("start", "console", "completion", "help");
+    static final Set<String> WITHOUT_RESULT = Set.of("start", "console", "completion", "help");
 
-/// Runs a command, and returns the exit code.
-static int execute(PrintWriter out, PrintWriter err, Map<String, String> environment, NodeRunner runner, String... arguments) {
-CommandLine lattice = commandLine(out, err, environment, runner, arguments);
-return lattice.execute(ArgumentOrder.commandFirst(lattice, List.of(arguments)).toArray(String[]::new));
-}
+    /// Runs a command, and returns the exit code.
+    static int execute(
+            PrintWriter out,
+            PrintWriter err,
+            Map<String, String> environment,
+            NodeRunner runner,
+            String... arguments) {
+        CommandLine lattice = commandLine(out, err, environment, runner, arguments);
+        return lattice.execute(
+                ArgumentOrder.commandFirst(lattice, List.of(arguments)).toArray(String[]::new));
+    }
 
-/// Builds the picocli parser for the arguments. If they begin with a client of the cluster, the
+    /// Builds the picocli parser for the arguments. If they begin with a client of the cluster, the
     /// parser has only that subcommand.
     static CommandLine commandLine(
             PrintWriter out,
@@ -54,7 +60,7 @@ return lattice.execute(ArgumentOrder.commandFirst(lattice, List.of(arguments)).t
         List<Subcommand> clients = new ArrayList<>(InspectCommands.all(environment));
         clients.add(Subcommand.of("console", () -> new ConsoleCommand(environment)));
         clients.add(Subcommand.of("enable-auth", () -> new EnableAuthCommand(environment)));
-clients.addAll(TenantCommands.all(environment));
+        clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
         Optional<Subcommand> client = named(clients, ArgumentOrder.firstWord(List.of(arguments)));
         CommandLine lattice = new CommandLine(new LatticeCommand());
@@ -64,8 +70,8 @@ clients.addAll(TenantCommands.all(environment));
             addAll(lattice, clients, environment, runner);
         }
         addOutputFormats(lattice);
-HelpPages.install(lattice);
-return lattice.registerConverter(Path.class, LatticeCommand::path)
+        HelpPages.install(lattice);
+        return lattice.registerConverter(Path.class, LatticeCommand::path)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setOut(out)
                 .setErr(err)
@@ -78,25 +84,28 @@ return lattice.registerConverter(Path.class, LatticeCommand::path)
                         Logging.errorsOnly();
                     }
                     Integer helped = CommandLine.executeHelpRequest(parsed);
-CommandLine command = parsed.asCommandLineList().getLast();
-return helped != null ? helped : OutputFormat.of(command.getCommandSpec()).run(command, () -> new CommandLine.RunLast().execute(parsed));
-})
-.setParameterExceptionHandler((mistake, _) -> HelpPages.explain(mistake))
+                    CommandLine command = parsed.asCommandLineList().getLast();
+                    return helped != null
+                            ? helped
+                            : OutputFormat.of(command.getCommandSpec())
+                                    .run(command, () -> new CommandLine.RunLast().execute(parsed));
+                })
+                .setParameterExceptionHandler((mistake, _) -> HelpPages.explain(mistake))
                 .setExecutionExceptionHandler((failure, _, _) -> Main.failed(err, failure));
     }
 
     private static void addOutputFormats(CommandLine command) {
-command.getSubcommands().values().forEach(LatticeCommand::addOutputFormats);
-if (command.getSubcommands().isEmpty() && !WITHOUT_RESULT.contains(command.getCommandName())) {
-OutputFormat.addTo(command);
-}
-}
+        command.getSubcommands().values().forEach(LatticeCommand::addOutputFormats);
+        if (command.getSubcommands().isEmpty()
+                && !WITHOUT_RESULT.contains(command.getCommandName())) {
+            OutputFormat.addTo(command);
+        }
+    }
 
-private static Optional<Subcommand> named(List<Subcommand> commands, String name) {
+    private static Optional<Subcommand> named(List<Subcommand> commands, String name) {
         return commands.stream().filter(command -> command.name().equals(name)).findFirst();
     }
 
-    
     private static void addAll(
             CommandLine lattice,
             List<Subcommand> clients,

@@ -1,15 +1,15 @@
 package io.lattice.server.cli;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.raft.connections.EventLoops;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -40,25 +40,30 @@ public final class Main {
         PrintWriter err = terminal(System.err);
         NodeRunner runner = new NodeRunner(new NodeStarter(), HostProcess.REAL);
         int status = run(out, err, System.getenv(), runner, arguments);
-out.flush();
-if (hasLostOutput(arguments)) {
-err.println("lattice: the output could not be written; check the free space where it goes");
-status = Math.max(status, FAILED);
-}
-System.exit(status);
-}
+        out.flush();
+        if (hasLostOutput(arguments)) {
+            err.println(
+                    "lattice: the output could not be written; check the free space where it goes");
+            status = Math.max(status, FAILED);
+        }
+        System.exit(status);
+    }
 
-/// A node's output is its log. A pipe fails only if its reader, such as `head`, has seen enough.
-private static boolean hasLostOutput(String... arguments) {
-if (!System.out.checkError() || (arguments.length > 0 && List.of("start", EtcdCommand.NAME).contains(arguments[0]))) {
-return false;
-}
-try {
-return !Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().startsWith("pipe:");
-} catch (IOException closed) {
-return true;
-}
-}
+    /// A node's output is its log. A pipe fails only if its reader, such as `head`, has seen enough.
+    private static boolean hasLostOutput(String... arguments) {
+        if (!System.out.checkError()
+                || (arguments.length > 0
+                        && List.of("start", EtcdCommand.NAME).contains(arguments[0]))) {
+            return false;
+        }
+        try {
+            return !Files.readSymbolicLink(Path.of("/proc/self/fd/1"))
+                    .toString()
+                    .startsWith("pipe:");
+        } catch (IOException closed) {
+            return true;
+        }
+    }
 
     /// Returns a writer that escapes control characters, so that keys and names from a cluster or
     /// file cannot control the terminal.

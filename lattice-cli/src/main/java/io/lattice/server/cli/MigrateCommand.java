@@ -1,18 +1,18 @@
 package io.lattice.server.cli;
 
-import java.util.Map;
-import picocli.CommandLine.Mixin;
-import io.lattice.cli.terminal.TransportOptions;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.migrate.Migration;
 import io.lattice.cli.terminal.AddressParser;
+import io.lattice.cli.terminal.TransportOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -86,7 +86,7 @@ final class MigrateCommand implements Callable<Integer> {
 
     @Mixin private TransportOptions transport = new TransportOptions();
 
-private static final String CA = "The CA of the servers' certificates (default: the system's).";
+    private static final String CA = "The CA of the servers' certificates (default: the system's).";
     private static final String CERTIFICATE = "The client's certificate.";
     private static final String KEY = "The certificate's key.";
     private static final String USER = "If the cluster has users: one that may do everything.";
@@ -94,9 +94,9 @@ private static final String CA = "The CA of the servers' certificates (default: 
     @Override
     public Integer call() throws IOException, InterruptedException {
         Logging.errorsOnly();
-ClusterAddress old = address("--from", from, fromCa, fromCertificate, fromKey, fromUser);
+        ClusterAddress old = address("--from", from, fromCa, fromCertificate, fromKey, fromUser);
         ClusterAddress fresh = address("--to", to, toCa, toCertificate, toKey, toUser);
-        
+
         try (Migration migration = new Migration(old, fresh, spec.commandLine().getOut())) {
             migration.run(overwrite, once);
         }
@@ -110,7 +110,8 @@ ClusterAddress old = address("--from", from, fromCa, fromCertificate, fromKey, f
             @Nullable Path certificate,
             @Nullable Path key,
             @Nullable String user) {
-        AddressParser parser = new AddressParser(spec, name, transport.transport(spec.commandLine(), Map.of()));
+        AddressParser parser =
+                new AddressParser(spec, name, transport.transport(spec.commandLine(), Map.of()));
         return parser.address(endpoints, ca, certificate, key, parser.login(user, null));
     }
 }

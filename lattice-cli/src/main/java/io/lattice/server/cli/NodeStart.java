@@ -80,6 +80,6 @@ final class NodeStart {
         Logging.configure(config.telemetry(), form);
         notices.forEach(LOG::warn);
         ConfigLoader.notices(config).forEach(LOG::warn);
-config.contradictions().forEach(problem -> LOG.warn("{}", problem));
+        config.contradictions().forEach(problem -> LOG.warn("{}", problem));
     }
 }

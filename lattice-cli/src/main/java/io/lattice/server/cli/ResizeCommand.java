@@ -1,12 +1,11 @@
 package io.lattice.server.cli;
 
-import picocli.CommandLine.Mixin;
-import io.lattice.cli.terminal.TransportOptions;
 import com.google.common.base.Strings;
 import com.google.common.primitives.Ints;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.resize.Resize;
 import io.lattice.cli.terminal.AddressParser;
+import io.lattice.cli.terminal.TransportOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -19,6 +18,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -107,7 +107,7 @@ final class ResizeCommand implements Callable<Integer> {
 
     @Mixin private TransportOptions transport = new TransportOptions();
 
-/// Reads `--shrink-from`. Kubernetes leaves the reference to a variable in place if the variable
+    /// Reads `--shrink-from`. Kubernetes leaves the reference to a variable in place if the variable
     /// is not set, and the chart's is not set before the first installation.
     static final class FormerSize implements ITypeConverter<Integer> {
         @Override
@@ -130,18 +130,20 @@ final class ResizeCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         Integer former = formerSize;
         if (former != null && former == 0) {
-            // Before the first installation, the certificates and the password may not exist either.
+            // Before the first installation, the certificates and the password may not exist
+            // either.
             out.println("no member runs yet");
             return Main.DONE;
         }
         Logging.errorsOnly();
-AddressParser parser = new AddressParser(spec, null, transport.transport(spec.commandLine(), Map.of()));
+        AddressParser parser =
+                new AddressParser(spec, null, transport.transport(spec.commandLine(), Map.of()));
         // A client's certificates do not say whether the members use TLS among themselves.
         List<URI> wanted = parser.urls("--peer-urls", peerUrls, "http");
         ClusterAddress address =
                 parser.address(endpoints, ca, certificate, key, parser.login(user(), password()));
         check(wanted, address.endpoints());
-        
+
         try (Resize resize = new Resize(address, wanted, Duration.ofSeconds(timeoutSeconds), out)) {
             if (former == null) {
                 resize.grow();

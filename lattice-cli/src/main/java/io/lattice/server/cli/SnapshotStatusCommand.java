@@ -9,7 +9,6 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -36,24 +35,26 @@ final class SnapshotStatusCommand implements Callable<Integer> {
             summary = SnapshotSummary.of(file);
         }
         OutputFormat format = OutputFormat.of(spec);
-if (!format.isJson()) {
-spec.commandLine().getOut().println(
-                                    "%x, %d, %d, %s, %s"
-                                            .formatted(
-                                                    summary.hash(),
-                                                    summary.revision(),
-                                                    summary.keys(),
-                                                    size(summary.bytes()),
-                                                    summary.version()));
-}
-format.printJson(
-                                    "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}"
-                                            .formatted(
-                                                    Integer.toUnsignedLong(summary.hash()),
-                                                    summary.revision(),
-                                                    summary.keys(),
-                                                    summary.bytes(),
-                                                    summary.version()));
+        if (!format.isJson()) {
+            spec.commandLine()
+                    .getOut()
+                    .println(
+                            "%x, %d, %d, %s, %s"
+                                    .formatted(
+                                            summary.hash(),
+                                            summary.revision(),
+                                            summary.keys(),
+                                            size(summary.bytes()),
+                                            summary.version()));
+        }
+        format.printJson(
+                "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}"
+                        .formatted(
+                                Integer.toUnsignedLong(summary.hash()),
+                                summary.revision(),
+                                summary.keys(),
+                                summary.bytes(),
+                                summary.version()));
         return Main.DONE;
     }
 

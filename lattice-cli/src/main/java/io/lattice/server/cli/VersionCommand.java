@@ -1,10 +1,9 @@
 package io.lattice.server.cli;
 
-import io.lattice.proto.console.VersionResult;
-import java.util.List;
 import io.lattice.cli.terminal.OutputFormat;
+import io.lattice.proto.console.VersionResult;
 import io.lattice.server.observability.BuildVersion;
-import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -24,8 +23,15 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
 
     @Override
     public Integer call() {
-        OutputFormat.of(spec).print(VersionResult.newBuilder().setVersion(BuildVersion.lattice()).setCommit(BuildVersion.commit()).setEtcdApi(ETCD_API).setJava(Runtime.version().toString()), () -> List.of(getVersion()).forEach(spec.commandLine().getOut()::println));
-return Main.DONE;
+        OutputFormat.of(spec)
+                .print(
+                        VersionResult.newBuilder()
+                                .setVersion(BuildVersion.lattice())
+                                .setCommit(BuildVersion.commit())
+                                .setEtcdApi(ETCD_API)
+                                .setJava(Runtime.version().toString()),
+                        () -> List.of(getVersion()).forEach(spec.commandLine().getOut()::println));
+        return Main.DONE;
     }
 
     /// Returns the lines that this command and the option `--version` print.

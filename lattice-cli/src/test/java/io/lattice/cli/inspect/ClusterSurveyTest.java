@@ -1,23 +1,23 @@
 package io.lattice.cli.inspect;
 
-import io.lattice.proto.inspect.Excess;
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import java.io.IOException;
-import java.nio.file.Files;
-import io.lattice.proto.inspect.ExpiringCertificate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.console.ClusterView;
 import io.lattice.proto.console.Finding;
+import io.lattice.proto.inspect.Excess;
+import io.lattice.proto.inspect.ExpiringCertificate;
 import io.lattice.proto.inspect.GroupReport;
 import io.lattice.proto.inspect.NodeReport;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +31,7 @@ final class ClusterSurveyTest {
         List.of("n1", "n2", "n3")
                 .forEach(member -> group.addMembersBuilder().setNode(member).setResponds(true));
         report.addTenantsBuilder().setName("default");
-report.getVitalsBuilder().setElectionTimeoutMs(500);
+        report.getVitalsBuilder().setElectionTimeoutMs(500);
         return report;
     }
 
@@ -43,11 +43,18 @@ report.getVitalsBuilder().setElectionTimeoutMs(500);
                         Stream.of(first, report("n2"), report("n3"))
                                 .map(report ->
                                         new Nodes.Answer<>(
-                                                new Nodes.Route(URI.create("http://" + report.getNode() + ":2379"), ""),
+                                                new Nodes.Route(
+                                                        URI.create(
+                                                                "http://"
+                                                                        + report.getNode()
+                                                                        + ":2379"),
+                                                        ""),
                                                 true,
                                                 report.getNode(),
                                                 report.build(),
-                                                null, 0, 100))
+                                                null,
+                                                0,
+                                                100))
                                 .toList())
                 .view();
     }
@@ -68,47 +75,111 @@ report.getVitalsBuilder().setElectionTimeoutMs(500);
 
     @Test
     void aNodeThatAnyOtherReachesIsNotDown() {
-assertWarning(report -> report.getGroupsBuilder(0).getMembersBuilder(2).setResponds(false), "n1 gets no response from n3");
-}
+        assertWarning(
+                report -> report.getGroupsBuilder(0).getMembersBuilder(2).setResponds(false),
+                "n1 gets no response from n3");
+    }
 
-@Test
-void everyAlertRuleHasAFindingThatEndsTheHealthyVerdict() throws IOException {
-List<Consumer<NodeReport.Builder>> states = new ArrayList<>(List.of(
-report -> report.getGroupsBuilder(0).setConfirmed(false),
-report -> report.addGroupsBuilder().setName("g2"),
-report -> report.getGroupsBuilder(0).getMembersBuilder(1).setLagEntries(10_001),
-report -> report.setManifestState("Cached"),
-report -> report.setManifestRefused(true),
-report -> report.getTenantsBuilder(0).addAlarms("CORRUPT").addAlarms("NOSPACE"),
-report -> report.getTenantsBuilder(0).setGapSeconds(3_599),
-report -> report.getTenantsBuilder(0).getBackupBuilder().setIntervalSeconds(600).setLagSeconds(661),
-report -> report.getTenantsBuilder(0).getBackupBuilder().setState(TenantBackup.State.FAILING),
-report -> report.getTenantsBuilder(0).getBackupBuilder().setState(TenantBackup.State.WAITING_FOR_UPGRADE),
-report -> report.getTenantsBuilder(0).getBackupBuilder().setState(TenantBackup.State.ARRIVING).setStalledSeconds(301),
-report -> report.getVitalsBuilder().setOpenFiles(81).setOpenFilesMax(100),
-report -> report.getVitalsBuilder().addDisksBuilder().setBytes(100).setFreeBytes(9),
-report -> report.getVitalsBuilder().addCertificatesBuilder().setKind(ExpiringCertificate.Kind.CLIENT)));
-EnumSet.complementOf(EnumSet.of(Excess.Kind.FSYNC_TIME, Excess.Kind.UNRECOGNIZED)).forEach(kind -> states.add(report -> report.getVitalsBuilder().addExcessesBuilder().setKind(kind)));
-List<String> rules = Pattern.compile("- alert: (\\w+)").matcher(Files.readString(Path.of("../config/alerts.yml"))).results().map(rule -> rule.group(1)).toList();
+    @Test
+    void everyAlertRuleHasAFindingThatEndsTheHealthyVerdict() throws IOException {
+        List<Consumer<NodeReport.Builder>> states =
+                new ArrayList<>(
+                        List.of(
+                                report -> report.getGroupsBuilder(0).setConfirmed(false),
+                                report -> report.addGroupsBuilder().setName("g2"),
+                                report ->
+                                        report.getGroupsBuilder(0)
+                                                .getMembersBuilder(1)
+                                                .setLagEntries(10_001),
+                                report -> report.setManifestState("Cached"),
+                                report -> report.setManifestRefused(true),
+                                report ->
+                                        report.getTenantsBuilder(0)
+                                                .addAlarms("CORRUPT")
+                                                .addAlarms("NOSPACE"),
+                                report -> report.getTenantsBuilder(0).setGapSeconds(3_599),
+                                report ->
+                                        report.getTenantsBuilder(0)
+                                                .getBackupBuilder()
+                                                .setIntervalSeconds(600)
+                                                .setLagSeconds(661),
+                                report ->
+                                        report.getTenantsBuilder(0)
+                                                .getBackupBuilder()
+                                                .setState(TenantBackup.State.FAILING),
+                                report ->
+                                        report.getTenantsBuilder(0)
+                                                .getBackupBuilder()
+                                                .setState(TenantBackup.State.WAITING_FOR_UPGRADE),
+                                report ->
+                                        report.getTenantsBuilder(0)
+                                                .getBackupBuilder()
+                                                .setState(TenantBackup.State.ARRIVING)
+                                                .setStalledSeconds(301),
+                                report ->
+                                        report.getVitalsBuilder()
+                                                .setOpenFiles(81)
+                                                .setOpenFilesMax(100),
+                                report ->
+                                        report.getVitalsBuilder()
+                                                .addDisksBuilder()
+                                                .setBytes(100)
+                                                .setFreeBytes(9),
+                                report ->
+                                        report.getVitalsBuilder()
+                                                .addCertificatesBuilder()
+                                                .setKind(ExpiringCertificate.Kind.CLIENT)));
+        EnumSet.complementOf(EnumSet.of(Excess.Kind.FSYNC_TIME, Excess.Kind.UNRECOGNIZED))
+                .forEach(kind ->
+                        states.add(report ->
+                                report.getVitalsBuilder().addExcessesBuilder().setKind(kind)));
+        List<String> rules =
+                Pattern.compile("- alert: (\\w+)")
+                        .matcher(Files.readString(Path.of("../config/alerts.yml")))
+                        .results()
+                        .map(rule -> rule.group(1))
+                        .toList();
 
-List<ClusterView> views = states.stream().map(ClusterSurveyTest::view).toList();
+        List<ClusterView> views = states.stream().map(ClusterSurveyTest::view).toList();
 
-assertThat(view(_ -> {}).getVerdict()).isEqualTo("The cluster is healthy.");
-assertThat(views).noneMatch(ClusterView::getHealthy).flatMap(ClusterView::getFindingsList).map(Finding::getAlert).hasSameElementsAs(rules);
-}
+        assertThat(view(_ -> {}).getVerdict()).isEqualTo("The cluster is healthy.");
+        assertThat(views)
+                .noneMatch(ClusterView::getHealthy)
+                .flatMap(ClusterView::getFindingsList)
+                .map(Finding::getAlert)
+                .hasSameElementsAs(rules);
+    }
 
-@Test
-void linksClocksAndForecastsAreJudged() {
-assertWarning(report -> report.getVitalsBuilder().addLinksBuilder().setNode("n2").setFastestMicros(60_000), "between n1 and n2 takes 60 ms");
-assertWarning(report -> report.getVitalsBuilder().addLinksBuilder().setNode("n2").setLate(2).setRoundTrips(9), "2 of 9 round trips");
-assertWarning(report -> report.getVitalsBuilder().setClockMs(-5_000), "clock of node n1 is 5s behind");
-assertWarning(report -> report.getVitalsBuilder().putQuotaSeconds("default", 7_200), "reaches its quota in 2h");
-assertWarning(NodeReport.Builder::clearVitals, "n1 is too old");
-assertProblem(report -> report.getVitalsBuilder().setFsyncMs(3_000), "disk of node n1 takes 3s");
-assertProblem(report -> report.setCluster("other"), "different names");
-}
+    @Test
+    void linksClocksAndForecastsAreJudged() {
+        assertWarning(
+                report ->
+                        report.getVitalsBuilder()
+                                .addLinksBuilder()
+                                .setNode("n2")
+                                .setFastestMicros(60_000),
+                "between n1 and n2 takes 60 ms");
+        assertWarning(
+                report ->
+                        report.getVitalsBuilder()
+                                .addLinksBuilder()
+                                .setNode("n2")
+                                .setLate(2)
+                                .setRoundTrips(9),
+                "2 of 9 round trips");
+        assertWarning(
+                report -> report.getVitalsBuilder().setClockMs(-5_000),
+                "clock of node n1 is 5s behind");
+        assertWarning(
+                report -> report.getVitalsBuilder().putQuotaSeconds("default", 7_200),
+                "reaches its quota in 2h");
+        assertWarning(NodeReport.Builder::clearVitals, "n1 is too old");
+        assertProblem(
+                report -> report.getVitalsBuilder().setFsyncMs(3_000), "disk of node n1 takes 3s");
+        assertProblem(report -> report.setCluster("other"), "different names");
+    }
 
-@Test
+    @Test
     void whatAffectsClientsOrTheirDataIsAProblem() {
         assertProblem(
                 report -> report.getGroupsBuilder(0).setConfirmed(false),

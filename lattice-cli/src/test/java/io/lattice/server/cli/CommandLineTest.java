@@ -1,7 +1,5 @@
 package io.lattice.server.cli;
 
-import java.nio.file.StandardOpenOption;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.wire.HostPort;
@@ -11,12 +9,14 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Exit codes and output of the commands; nodes are recorded instead of started.
@@ -132,28 +132,37 @@ class CommandLineTest {
     }
 
     @ParameterizedTest
-@CsvSource(delimiter = '|', quoteCharacter = '"', value = {
-"[backup];to = 'bucket/prod';s3_region = 'eu-west-1' | backup.to",
-"[backup];s3_region = 'eu-west-1' | backup.s3_region",
-"[backup];to = '~/backup' | backup.to",
-"[backup];to = '${BACKUP_URL}' | backup.to",
-"[backup];to = 'saved';retention = '5s' | backup.retention",
-"[backup];to = 's3://bucket';s3_credentials_path = 'empty' | backup.s3_credentials_path",
-"[backup];to = 's3://bucket';s3_endpoint = 'http://localhost';s3_ca_path = 'empty' | backup.s3_ca_path",
-"[auth];jwt_private_key_path = 'empty' | auth.jwt_private_key_path"})
-void checkRefusesAContradictionWithWhichANodeStillStarts(String lines, String key) throws IOException {
-run("init", "--dev", path("c"), "--nodes", "1", "--insecure");
-Files.createFile(directory.resolve("c/n1/empty"));
-Path file = Files.writeString(directory.resolve("c/n1/lattice.toml"), lines.replace(';', '\n'), StandardOpenOption.APPEND);
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "[backup];to = 'bucket/prod';s3_region = 'eu-west-1' | backup.to",
+                "[backup];s3_region = 'eu-west-1' | backup.s3_region",
+                "[backup];to = '~/backup' | backup.to",
+                "[backup];to = '${BACKUP_URL}' | backup.to",
+                "[backup];to = 'saved';retention = '5s' | backup.retention",
+                "[backup];to = 's3://bucket';s3_credentials_path = 'empty' | backup.s3_credentials_path",
+                "[backup];to = 's3://bucket';s3_endpoint = 'http://localhost';s3_ca_path = 'empty' | backup.s3_ca_path",
+                "[auth];jwt_private_key_path = 'empty' | auth.jwt_private_key_path"
+            })
+    void checkRefusesAContradictionWithWhichANodeStillStarts(String lines, String key)
+            throws IOException {
+        run("init", "--dev", path("c"), "--nodes", "1", "--insecure");
+        Files.createFile(directory.resolve("c/n1/empty"));
+        Path file =
+                Files.writeString(
+                        directory.resolve("c/n1/lattice.toml"),
+                        lines.replace(';', '\n'),
+                        StandardOpenOption.APPEND);
 
-assertThat(run("config", "check", file.toString())).isEqualTo(MISUSED);
-assertThat(err.toString()).contains(key + ": found");
+        assertThat(run("config", "check", file.toString())).isEqualTo(MISUSED);
+        assertThat(err.toString()).contains(key + ": found");
 
-run("start", "--config", file.toString());
-assertThat(started).hasSize(1);
-}
+        run("start", "--config", file.toString());
+        assertThat(started).hasSize(1);
+    }
 
-@Test
+    @Test
     void startWithBadConfigurationStartsNothing() {
         assertThat(run("start", "--config", path("none.toml"))).isEqualTo(MISUSED);
 

@@ -1,105 +1,149 @@
 package io.lattice.server.cli;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import java.io.StringWriter;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.base.Splitter;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
-import java.util.List;
-import java.io.Writer;
 import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.Writer;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
-import java.util.Set;
-import java.util.Map;
-import static org.assertj.core.api.Assertions.assertThat;
 import picocli.CommandLine.Model.OptionSpec;
 
 /// The rules that hold for every command.
 final class CommandRulesTest {
-private static final List<String> TIMEOUTS = List.of("--command-timeout", "--dial-timeout");
-private static final List<String> TRANSPORT = List.of("--keepalive-time", "--keepalive-timeout", "--insecure-transport", "--insecure-skip-tls-verify", "--tls-server-name");
-private static final NodeRunner RUNNER = new NodeRunner(new NodeStarter(), new FakeProcess());
-private static final CommandLine LATTICE = LatticeCommand.commandLine(new PrintWriter(Writer.nullWriter()), new PrintWriter(Writer.nullWriter()), Map.of(), RUNNER);
+    private static final List<String> TIMEOUTS = List.of("--command-timeout", "--dial-timeout");
+    private static final List<String> TRANSPORT =
+            List.of(
+                    "--keepalive-time",
+                    "--keepalive-timeout",
+                    "--insecure-transport",
+                    "--insecure-skip-tls-verify",
+                    "--tls-server-name");
+    private static final NodeRunner RUNNER = new NodeRunner(new NodeStarter(), new FakeProcess());
+    private static final CommandLine LATTICE =
+            LatticeCommand.commandLine(
+                    new PrintWriter(Writer.nullWriter()),
+                    new PrintWriter(Writer.nullWriter()),
+                    Map.of(),
+                    RUNNER);
 
-private record Run(int exit, String out, String err) {}
+    private record Run(int exit, String out, String err) {}
 
-private static List<String> words(String line) {
-return Splitter.on(' ').omitEmptyStrings().splitToList(line.replaceFirst("^lattice", ""));
-}
+    private static List<String> words(String line) {
+        return Splitter.on(' ').omitEmptyStrings().splitToList(line.replaceFirst("^lattice", ""));
+    }
 
-private static Run run(String line) {
-StringWriter out = new StringWriter();
-StringWriter err = new StringWriter();
-int exit = Main.run(new PrintWriter(out, true), new PrintWriter(err, true), Map.of(), RUNNER, words(line).toArray(String[]::new));
-return new Run(exit, out.toString(), err.toString());
-}
+    private static Run run(String line) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int exit =
+                Main.run(
+                        new PrintWriter(out, true),
+                        new PrintWriter(err, true),
+                        Map.of(),
+                        RUNNER,
+                        words(line).toArray(String[]::new));
+        return new Run(exit, out.toString(), err.toString());
+    }
 
-private static Stream<CommandSpec> leaves(CommandLine command) {
-return command.getSubcommands().isEmpty() ? Stream.of(command.getCommandSpec()) : command.getSubcommands().values().stream().flatMap(CommandRulesTest::leaves);
-}
+    private static Stream<CommandSpec> leaves(CommandLine command) {
+        return command.getSubcommands().isEmpty()
+                ? Stream.of(command.getCommandSpec())
+                : command.getSubcommands().values().stream().flatMap(CommandRulesTest::leaves);
+    }
 
-static Stream<CommandSpec> commands() {
-return leaves(LATTICE).filter(command -> !command.helpCommand());
-}
+    static Stream<CommandSpec> commands() {
+        return leaves(LATTICE).filter(command -> !command.helpCommand());
+    }
 
-private static CommandSpec parse(String line) {
-return LATTICE.parseArgs(ArgumentOrder.commandFirst(LATTICE, words(line)).toArray(String[]::new)).asCommandLineList().getLast().getCommandSpec();
-}
+    private static CommandSpec parse(String line) {
+        return LATTICE.parseArgs(
+                        ArgumentOrder.commandFirst(LATTICE, words(line)).toArray(String[]::new))
+                .asCommandLineList()
+                .getLast()
+                .getCommandSpec();
+    }
 
-@ParameterizedTest
-@MethodSource("commands")
-void theHelpHasExamplesThatParse(CommandSpec command) {
-List<String> examples = HelpPages.examples(command);
+    @ParameterizedTest
+    @MethodSource("commands")
+    void theHelpHasExamplesThatParse(CommandSpec command) {
+        List<String> examples = HelpPages.examples(command);
 
-assertThat(examples).isNotEmpty().map(CommandRulesTest::parse).containsOnly(command);
-assertThat(run(command.qualifiedName().replaceFirst("lattice", "help")).out()).startsWith("Usage: " + command.qualifiedName()).contains("Examples:", examples.getFirst());
-}
+        assertThat(examples).isNotEmpty().map(CommandRulesTest::parse).containsOnly(command);
+        assertThat(run(command.qualifiedName().replaceFirst("lattice", "help")).out())
+                .startsWith("Usage: " + command.qualifiedName())
+                .contains("Examples:", examples.getFirst());
+    }
 
-@ParameterizedTest
-@MethodSource("commands")
-void theOptionsAreEtcdctlsAndMayStandBeforeTheCommand(CommandSpec command) {
-Set<String> options = command.optionsMap().keySet();
-String before = LatticeCommand.WITHOUT_RESULT.contains(command.name()) ? "" : "-w json --json";
-if (options.contains("--endpoints") || options.contains("--from-cacert")) {
-before += " --command-timeout 5s --dial-timeout=2s";
-assertThat(options).containsAll(TIMEOUTS);
-// These commands connect as a node does to its control plane.
-if (!command.parent().name().equals("cp")) {
-assertThat(options).containsAll(TRANSPORT).containsAnyOf("--user", "--from-user");
-}
-}
+    @ParameterizedTest
+    @MethodSource("commands")
+    void theOptionsAreEtcdctlsAndMayStandBeforeTheCommand(CommandSpec command) {
+        Set<String> options = command.optionsMap().keySet();
+        String before =
+                LatticeCommand.WITHOUT_RESULT.contains(command.name()) ? "" : "-w json --json";
+        if (options.contains("--endpoints") || options.contains("--from-cacert")) {
+            before += " --command-timeout 5s --dial-timeout=2s";
+            assertThat(options).containsAll(TIMEOUTS);
+            // These commands connect as a node does to its control plane.
+            if (!command.parent().name().equals("cp")) {
+                assertThat(options).containsAll(TRANSPORT).containsAnyOf("--user", "--from-user");
+            }
+        }
 
-assertThat(parse(HelpPages.examples(command).getFirst().replaceFirst("lattice", before))).isSameAs(command);
-assertThat(options.contains("--rev")).isEqualTo(options.contains("--revision"));
-assertThat(options.contains("-y")).isEqualTo(options.contains("--yes"));
-assertThat(command.options()).filteredOn(option -> List.of("FILE", "DIR").contains(option.paramLabel())).as("options whose values the shell completes").map(OptionSpec::type).allMatch(Path.class::equals);
-}
+        assertThat(parse(HelpPages.examples(command).getFirst().replaceFirst("lattice", before)))
+                .isSameAs(command);
+        assertThat(options.contains("--rev")).isEqualTo(options.contains("--revision"));
+        assertThat(options.contains("-y")).isEqualTo(options.contains("--yes"));
+        assertThat(command.options())
+                .filteredOn(option -> List.of("FILE", "DIR").contains(option.paramLabel()))
+                .as("options whose values the shell completes")
+                .map(OptionSpec::type)
+                .allMatch(Path.class::equals);
+    }
 
-@ParameterizedTest
-@MethodSource("commands")
-void aMistakeTakesOneLineAndRepeatsNoPassword(CommandSpec command) {
-Run run = run(HelpPages.examples(command).getFirst().replace(command.qualifiedName(), command.qualifiedName() + " --pasword=hunter2"));
+    @ParameterizedTest
+    @MethodSource("commands")
+    void aMistakeTakesOneLineAndRepeatsNoPassword(CommandSpec command) {
+        Run run =
+                run(
+                        HelpPages.examples(command)
+                                .getFirst()
+                                .replace(
+                                        command.qualifiedName(),
+                                        command.qualifiedName() + " --pasword=hunter2"));
 
-assertThat(run.exit()).isEqualTo(2);
-assertThat(run.out()).isEmpty();
-assertThat(run.err()).hasLineCount(1).contains("--pasword", command.qualifiedName() + " --help").doesNotContain("hunter2");
-}
+        assertThat(run.exit()).isEqualTo(2);
+        assertThat(run.out()).isEmpty();
+        assertThat(run.err())
+                .hasLineCount(1)
+                .contains("--pasword", command.qualifiedName() + " --help")
+                .doesNotContain("hunter2");
+    }
 
-@Test
-void theMainHelpPutsEveryCommandIntoOneGroup() {
-assertThat(HelpPages.GROUPS).flatMap(HelpPages.Group::commands).containsExactlyInAnyOrderElementsOf(LATTICE.getSubcommands().keySet());
-assertThat(run("--help").out()).containsSubsequence("Look into a cluster:", "status", "Examples:");
-}
+    @Test
+    void theMainHelpPutsEveryCommandIntoOneGroup() {
+        assertThat(HelpPages.GROUPS)
+                .flatMap(HelpPages.Group::commands)
+                .containsExactlyInAnyOrderElementsOf(LATTICE.getSubcommands().keySet());
+        assertThat(run("--help").out())
+                .containsSubsequence("Look into a cluster:", "status", "Examples:");
+    }
 
-@Test
-void withJsonTheOutputIsOneDocumentThatIncludesFalse() {
-Run run = run("config -wjson check missing.toml");
+    @Test
+    void withJsonTheOutputIsOneDocumentThatIncludesFalse() {
+        Run run = run("config -wjson check missing.toml");
 
-assertThat(run.out()).isEqualTo("{\"succeeded\":false}\n");
-assertThat(run.err()).contains("no such file");
-assertThat(run("version --json").out()).hasLineCount(1).contains("\"etcd_api\":\"3.7");
-}
+        assertThat(run.out()).isEqualTo("{\"succeeded\":false}\n");
+        assertThat(run.err()).contains("no such file");
+        assertThat(run("version --json").out()).hasLineCount(1).contains("\"etcd_api\":\"3.7");
+    }
 }

@@ -198,7 +198,9 @@ class LoggingTest {
                         false,
                         STDOUT,
                         Duration.ZERO,
-                        new AuditLog(file, false, 1 << 20, 2), 256, Duration.ZERO));
+                        new AuditLog(file, false, 1 << 20, 2),
+                        256,
+                        Duration.ZERO));
 
         LoggerFactory.getLogger("lattice.audit").info("{}", keyValue("who", "client"));
 
@@ -226,7 +228,9 @@ class LoggingTest {
                         false,
                         STDOUT,
                         Duration.ZERO,
-                        new AuditLog(file, false, bytesMax, 2), 256, Duration.ZERO));
+                        new AuditLog(file, false, bytesMax, 2),
+                        256,
+                        Duration.ZERO));
         AtomicInteger lines = new AtomicInteger();
         Runnable fillOne =
                 () -> {
@@ -275,7 +279,9 @@ class LoggingTest {
                         false,
                         new LogOutputs(List.of("stdout", file.toString()), 1 << 20, 1),
                         Duration.ZERO,
-                        null, 256, Duration.ZERO));
+                        null,
+                        256,
+                        Duration.ZERO));
 
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
 
@@ -353,7 +359,9 @@ class LoggingTest {
                         json,
                         STDOUT,
                         Duration.ZERO,
-                        null, 256, Duration.ZERO));
+                        null,
+                        256,
+                        Duration.ZERO));
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
         LoggerFactory.getLogger("io.lattice.a.b").debug("own debug");
         LoggerFactory.getLogger("org.library").info("library info");

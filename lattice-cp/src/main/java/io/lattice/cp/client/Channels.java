@@ -7,7 +7,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
@@ -29,26 +28,29 @@ public final class Channels {
     /// @param answerBytesMax the maximum size of a response
     public static List<ManagedChannel> to(
             List<URI> endpoints, @Nullable SslContext tls, int answerBytesMax) {
-        return endpoints.stream().map(endpoint -> builder(endpoint, tls).maxInboundMessageSize(answerBytesMax).build()).toList();
-}
+        return endpoints.stream()
+                .map(endpoint ->
+                        builder(endpoint, tls).maxInboundMessageSize(answerBytesMax).build())
+                .toList();
+    }
 
-/// Returns the builder of the channel to one endpoint.
-public static NettyChannelBuilder builder(URI endpoint, @Nullable SslContext tls) {
-NettyChannelBuilder builder =
-                    NettyChannelBuilder.forTarget(endpoint.getRawAuthority())
-                            .proxyDetector(_ -> null)
-                            .disableRetry()
-                            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-                            .keepAliveTimeout(PONG_SECONDS, TimeUnit.SECONDS);
-            if (!"https".equals(endpoint.getScheme())) {
-                builder.usePlaintext();
-            } else if (tls != null) {
-                builder.sslContext(tls);
-            } else {
-                throw new IllegalArgumentException(
-                        "endpoint " + endpoint + ": found no certificates; allowed with them only");
-            }
-            return builder;
+    /// Returns the builder of the channel to one endpoint.
+    public static NettyChannelBuilder builder(URI endpoint, @Nullable SslContext tls) {
+        NettyChannelBuilder builder =
+                NettyChannelBuilder.forTarget(endpoint.getRawAuthority())
+                        .proxyDetector(_ -> null)
+                        .disableRetry()
+                        .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+                        .keepAliveTimeout(PONG_SECONDS, TimeUnit.SECONDS);
+        if (!"https".equals(endpoint.getScheme())) {
+            builder.usePlaintext();
+        } else if (tls != null) {
+            builder.sslContext(tls);
+        } else {
+            throw new IllegalArgumentException(
+                    "endpoint " + endpoint + ": found no certificates; allowed with them only");
+        }
+        return builder;
     }
 
     /// Builds the TLS context for connections to the control plane.

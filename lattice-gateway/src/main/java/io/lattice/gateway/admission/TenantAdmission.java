@@ -1,6 +1,5 @@
 package io.lattice.gateway.admission;
 
-import java.util.function.BiConsumer;
 import com.google.protobuf.Any;
 import com.google.protobuf.Duration;
 import com.google.protobuf.MessageLite;
@@ -24,6 +23,7 @@ import java.security.cert.X509Certificate;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.ExtendedSSLSession;
@@ -94,7 +94,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final boolean anonymous;
     private final Administration administration;
     private final MaintenanceCalls maintenance = new MaintenanceCalls();
-private volatile BiConsumer<Tenant, ServerCall<?, ?>> overQuota = (_, _) -> {};
+    private volatile BiConsumer<Tenant, ServerCall<?, ?>> overQuota = (_, _) -> {};
 
     /// Which tenants a connection without TLS may use.
     public enum PlainText {
@@ -130,11 +130,11 @@ private volatile BiConsumer<Tenant, ServerCall<?, ?>> overQuota = (_, _) -> {};
     }
 
     /// Sets the callback for each call that a rate quota refuses. It must not block.
-public void onOverQuota(BiConsumer<Tenant, ServerCall<?, ?>> callback) {
-overQuota = callback;
-}
+    public void onOverQuota(BiConsumer<Tenant, ServerCall<?, ?>> callback) {
+        overQuota = callback;
+    }
 
-@Override
+    @Override
     public Attributes transportReady(Attributes transport) {
         Connection connection = new Connection(client(transport), administration);
         Attributes.Builder settled =
@@ -223,7 +223,7 @@ overQuota = callback;
             long waitNanos = meter.admit(0);
             if (waitNanos > 0) {
                 overQuota.accept(tenant, call);
-return refuseOverQuota(call, tenant, waitNanos);
+                return refuseOverQuota(call, tenant, waitNanos);
             }
         }
         boolean countsBytes =

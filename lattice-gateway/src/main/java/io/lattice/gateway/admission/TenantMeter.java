@@ -23,7 +23,7 @@ public final class TenantMeter {
     private static final int KEEPALIVES_PER_LEASE = 2;
 
     /// A viewer may ask about all nodes through this one.
-private static final int DIAGNOSES_PER_SECOND = 20;
+    private static final int DIAGNOSES_PER_SECOND = 20;
 
     private final @Nullable Bucket requests;
     private final @Nullable Bucket bytes;

@@ -1,12 +1,12 @@
 package io.lattice.gateway.inspect;
 
-import io.lattice.gateway.admission.Tenant;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.health.v1.HealthGrpc;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.inspect.LoadRequest;
 import io.lattice.proto.inspect.LoadResponse;
@@ -60,14 +60,14 @@ public final class LoadMeter implements ServerInterceptor {
     }
 
     /// Counts a call that a rate quota has refused before it reached this interceptor.
-public void countRefusal(Tenant tenant, ServerCall<?, ?> call) {
-LoadTable table = table();
-if (table != null) {
-table.row(MeteredCall.label(call, tenant.name(), "", null)).addRefusal();
-}
-}
+    public void countRefusal(Tenant tenant, ServerCall<?, ?> call) {
+        LoadTable table = table();
+        if (table != null) {
+            table.row(MeteredCall.label(call, tenant.name(), "", null)).addRefusal();
+        }
+    }
 
-/// Health checks have no tenant, and a viewer should not see its own polls.
+    /// Health checks have no tenant, and a viewer should not see its own polls.
     private static boolean isCounted(MethodDescriptor<?, ?> method) {
         return !HealthGrpc.SERVICE_NAME.equals(method.getServiceName())
                 && !method.getFullMethodName()

@@ -1,7 +1,6 @@
 package io.lattice.gateway.inspect;
 
 import com.google.protobuf.ByteString;
-import io.lattice.gateway.admission.Administration;
 import io.lattice.proto.inspect.LoadRow;
 import io.lattice.proto.inspect.LoadRowOrBuilder;
 import java.util.ArrayList;
@@ -54,12 +53,12 @@ final class LoadTable {
         }
 
         synchronized void addRefusal() {
-addRequest(0);
-addError();
-row.setRefused(row.getRefused() + 1);
-}
+            addRequest(0);
+            addError();
+            row.setRefused(row.getRefused() + 1);
+        }
 
-synchronized void addTime(long nanos) {
+        synchronized void addTime(long nanos) {
             row.setTimedCalls(row.getTimedCalls() + 1)
                     .setNanos(row.getNanos() + nanos)
                     .setSlowestNanos(Math.max(row.getSlowestNanos(), nanos));
@@ -67,7 +66,8 @@ synchronized void addTime(long nanos) {
 
         private synchronized void add(LoadRowOrBuilder other) {
             row.setCalls(row.getCalls() + other.getCalls())
-                    .setErrors(row.getErrors() + other.getErrors()).setRefused(row.getRefused() + other.getRefused())
+                    .setErrors(row.getErrors() + other.getErrors())
+                    .setRefused(row.getRefused() + other.getRefused())
                     .setReceivedBytes(row.getReceivedBytes() + other.getReceivedBytes())
                     .setSentBytes(row.getSentBytes() + other.getSentBytes())
                     .setEvents(row.getEvents() + other.getEvents())

@@ -70,20 +70,27 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         if (table == null) {
             return null;
         }
-        LoadTable.Sums row =
-                table.row(
-                        label(this, tenant, user, prefix));
-if (requestBytes != NOT_PENDING) {
+        LoadTable.Sums row = table.row(label(this, tenant, user, prefix));
+        if (requestBytes != NOT_PENDING) {
             row.addRequest(requestBytes);
         }
         return row;
     }
 
-    static LoadTable.Label label(ServerCall<?, ?> call, String tenant, String user, @Nullable ByteString prefix) {
-return new LoadTable.Label(tenant, shortened(Objects.requireNonNullElse(call.getAttributes().get(ClientName.COMMON), "")), shortened(user), ClientAddresses.of(call.getAttributes()), String.valueOf(call.getMethodDescriptor().getBareMethodName()), prefix);
-}
+    static LoadTable.Label label(
+            ServerCall<?, ?> call, String tenant, String user, @Nullable ByteString prefix) {
+        return new LoadTable.Label(
+                tenant,
+                shortened(
+                        Objects.requireNonNullElse(
+                                call.getAttributes().get(ClientName.COMMON), "")),
+                shortened(user),
+                ClientAddresses.of(call.getAttributes()),
+                String.valueOf(call.getMethodDescriptor().getBareMethodName()),
+                prefix);
+    }
 
-private static String shortened(String name) {
+    private static String shortened(String name) {
         return Ascii.truncate(name, NAME_CHARS_MAX, "...");
     }
 

@@ -1,6 +1,5 @@
 package io.lattice.gateway.inspect;
 
-import io.lattice.proto.peer.ViewRequest;
 import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -23,6 +22,7 @@ import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.NodeReportRequest;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
+import io.lattice.proto.peer.ViewRequest;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -41,17 +41,18 @@ public final class NodeViews implements ServerInterceptor {
                     InspectGrpc.getStatusMethod().getFullMethodName());
 
     /// The header with which a client asks about another node than the one that it calls.
-public static final Metadata.Key<String> NODE = Metadata.Key.of("lattice-node", Metadata.ASCII_STRING_MARSHALLER);
+    public static final Metadata.Key<String> NODE =
+            Metadata.Key.of("lattice-node", Metadata.ASCII_STRING_MARSHALLER);
 
-private final TenantAdmission admission;
-private final ViewExchange views;
+    private final TenantAdmission admission;
+    private final ViewExchange views;
 
-public NodeViews(TenantAdmission admission, ViewExchange views) {
-this.admission = admission;
-this.views = views;
-}
+    public NodeViews(TenantAdmission admission, ViewExchange views) {
+        this.admission = admission;
+        this.views = views;
+    }
 
-/// Returns a group's side of these methods. Its interceptors do all the work.
+    /// Returns a group's side of these methods. Its interceptors do all the work.
     public static ServerServiceDefinition authorization() {
         return ServerServiceDefinition.builder(InspectGrpc.SERVICE_NAME)
                 .addMethod(
@@ -75,7 +76,8 @@ this.views = views;
             return next.startCall(call, headers);
         }
         Authorizing<Q, A> authorizing =
-                new Authorizing<>(call, new Viewer(Tenant.current(), admission.rank()), headers.get(NODE));
+                new Authorizing<>(
+                        call, new Viewer(Tenant.current(), admission.rank()), headers.get(NODE));
         return new SimpleForwardingServerCallListener<>(next.startCall(authorizing, headers)) {
             @Override
             public void onMessage(Q message) {
@@ -85,13 +87,16 @@ this.views = views;
         };
     }
 
-    private Message respond(Viewer viewer, @Nullable String node, @Nullable Object request) throws InterruptedException {
-ViewRequest.Builder view = ViewRequest.newBuilder();
-return switch (request) {
-case WatchersRequest watchers -> views.ask(viewer, node, view.setWatchers(watchers)).getWatchers();
-case LoadRequest since -> views.ask(viewer, node, view.setLoad(since)).getLoad();
-case NodeReportRequest status -> views.ask(viewer, node, view.setStatus(status)).getStatus();
-case null, default ->
+    private Message respond(Viewer viewer, @Nullable String node, @Nullable Object request)
+            throws InterruptedException {
+        ViewRequest.Builder view = ViewRequest.newBuilder();
+        return switch (request) {
+            case WatchersRequest watchers ->
+                    views.ask(viewer, node, view.setWatchers(watchers)).getWatchers();
+            case LoadRequest since -> views.ask(viewer, node, view.setLoad(since)).getLoad();
+            case NodeReportRequest status ->
+                    views.ask(viewer, node, view.setStatus(status)).getStatus();
+            case null, default ->
                     throw new IllegalStateException(
                             "a group has accepted a call without a request");
         };
@@ -100,12 +105,12 @@ case null, default ->
     /// The call as the group sees it. Only a failure reaches the client.
     private final class Authorizing<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final Viewer viewer;
-private final @Nullable String node;
+        private final @Nullable String node;
         private volatile @Nullable Q request;
 
         Authorizing(ServerCall<Q, A> call, Viewer viewer, @Nullable String node) {
-super(call);
-this.node = node;
+            super(call);
+            this.node = node;
             this.viewer = viewer;
         }
 

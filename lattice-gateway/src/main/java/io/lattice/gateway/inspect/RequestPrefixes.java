@@ -30,7 +30,7 @@ final class RequestPrefixes {
         }
         int length = Math.min(key.size(), before == null ? BYTES_MAX : before.size());
         byte separator = separator(key);
-int end = 0;
+        int end = 0;
         int levels = 0;
         for (int at = 0;
                 at < length
@@ -47,15 +47,15 @@ int end = 0;
     }
 
     private static byte separator(ByteString key) {
-for (int at = 0; at < Math.min(key.size(), BYTES_MAX); at++) {
-if (key.byteAt(at) == '/') {
-return '/';
-}
-}
-return ':';
-}
+        for (int at = 0; at < Math.min(key.size(), BYTES_MAX); at++) {
+            if (key.byteAt(at) == '/') {
+                return '/';
+            }
+        }
+        return ':';
+    }
 
-private static @Nullable ByteString keyOf(Object request) {
+    private static @Nullable ByteString keyOf(Object request) {
         return switch (request) {
             case RangeRequest range -> range.getKey();
             case PutRequest put -> put.getKey();

@@ -1,90 +1,113 @@
 package io.lattice.gateway.inspect;
 
-import io.lattice.gateway.groups.Blocking;
-import java.time.Duration;
-import io.lattice.proto.inspect.NodeReport;
-import io.grpc.Status;
-import io.lattice.proto.inspect.NodeReportRequest;
-import org.jspecify.annotations.Nullable;
-import io.lattice.cp.manifest.Manifest;
-import io.lattice.proto.inspect.WatchersRequest;
-import io.lattice.gateway.admission.LiveTenants;
 import io.grpc.CallOptions;
-import java.util.List;
-import io.lattice.proto.peer.ViewRequest;
+import io.grpc.Status;
+import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.admission.Administration;
-import io.lattice.proto.inspect.WatchersResponse;
-import io.lattice.gateway.groups.GroupCalls;
-import io.lattice.proto.peer.ViewReply;
+import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.groups.GroupCalls;
+import io.lattice.proto.inspect.NodeReport;
+import io.lattice.proto.inspect.NodeReportRequest;
+import io.lattice.proto.inspect.WatchersRequest;
+import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.proto.peer.GroupsGrpc;
-
+import io.lattice.proto.peer.ViewReply;
+import io.lattice.proto.peer.ViewRequest;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Describes this node, or asks another node to describe itself. A client therefore needs to reach
 /// only one node. The methods block. Thread-safe.
 public final class ViewExchange {
-/// A report waits for up to two seconds for further nodes.
-private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    /// A report waits for up to two seconds for further nodes.
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-private final Source own;
-private final LoadMeter load;
-private final LeaseRenewers renewers;
-private final LiveTenants tenants;
-private final GroupCalls nodes;
+    private final Source own;
+    private final LoadMeter load;
+    private final LeaseRenewers renewers;
+    private final LiveTenants tenants;
+    private final GroupCalls nodes;
 
-/// Describes this node. The methods run on virtual threads, and may block.
-public interface Source {
-WatchersResponse watchers(Tenant tenant, WatchersRequest request) throws InterruptedException;
+    /// Describes this node. The methods run on virtual threads, and may block.
+    public interface Source {
+        WatchersResponse watchers(Tenant tenant, WatchersRequest request)
+                throws InterruptedException;
 
-NodeReport report(Viewer viewer, NodeReportRequest request) throws InterruptedException;
-}
+        NodeReport report(Viewer viewer, NodeReportRequest request) throws InterruptedException;
+    }
 
-public ViewExchange(Source own, LoadMeter load, LeaseRenewers renewers, LiveTenants tenants, GroupCalls nodes) {
-this.own = own;
-this.load = load;
-this.renewers = renewers;
-this.tenants = tenants;
-this.nodes = nodes;
-}
+    public ViewExchange(
+            Source own,
+            LoadMeter load,
+            LeaseRenewers renewers,
+            LiveTenants tenants,
+            GroupCalls nodes) {
+        this.own = own;
+        this.load = load;
+        this.renewers = renewers;
+        this.tenants = tenants;
+        this.nodes = nodes;
+    }
 
-/// Serves an authorized client. Only an administrator may name a node outside its tenant's group.
-///
-/// @param node the node to describe, or null for this one
-ViewReply ask(Viewer viewer, @Nullable String node, ViewRequest.Builder request) throws InterruptedException {
-if (node == null) {
-return describe(viewer, request.build());
-}
-Manifest manifest = tenants.manifest();
-Manifest.Replica target = manifest.nodes().get(node);
-Manifest.Group group = manifest.groups().get(viewer.tenant().group());
-if (target == null || !(viewer.isAdministrator() || (group != null && group.hasNode(node)))) {
-throw Status.NOT_FOUND.withDescription("lattice: found an unknown node in the header lattice-node; allowed one that the caller's status lists").asRuntimeException();
-}
-request.setTenant(viewer.tenant().name()).setRank(viewer.rank().name());
-CallOptions timed = CallOptions.DEFAULT.withDeadline(Blocking.deadline(TIMEOUT));
-ViewReply reply = nodes.callAll(List.of(target), GroupsGrpc.getViewMethod(), request.build(), timed).get(target);
-if (reply == null) {
-throw Status.UNAVAILABLE.withDescription("lattice: it has not responded on its Raft port").asRuntimeException();
-}
-return reply;
-}
+    /// Serves an authorized client. Only an administrator may name a node outside its tenant's group.
+    ///
+    /// @param node the node to describe, or null for this one
+    ViewReply ask(Viewer viewer, @Nullable String node, ViewRequest.Builder request)
+            throws InterruptedException {
+        if (node == null) {
+            return describe(viewer, request.build());
+        }
+        Manifest manifest = tenants.manifest();
+        Manifest.Replica target = manifest.nodes().get(node);
+        Manifest.Group group = manifest.groups().get(viewer.tenant().group());
+        if (target == null
+                || !(viewer.isAdministrator() || (group != null && group.hasNode(node)))) {
+            throw Status.NOT_FOUND
+                    .withDescription(
+                            "lattice: found an unknown node in the header lattice-node; allowed one that the caller's status lists")
+                    .asRuntimeException();
+        }
+        request.setTenant(viewer.tenant().name()).setRank(viewer.rank().name());
+        CallOptions timed = CallOptions.DEFAULT.withDeadline(Blocking.deadline(TIMEOUT));
+        ViewReply reply =
+                nodes.callAll(List.of(target), GroupsGrpc.getViewMethod(), request.build(), timed)
+                        .get(target);
+        if (reply == null) {
+            throw Status.UNAVAILABLE
+                    .withDescription("lattice: it has not responded on its Raft port")
+                    .asRuntimeException();
+        }
+        return reply;
+    }
 
-/// Serves another node's client.
-public ViewReply serve(ViewRequest request) throws InterruptedException {
-Tenant tenant = tenants.get().named(request.getTenant());
-if (tenant == null) {
-throw Status.UNAVAILABLE.withDescription("lattice: the node does not know the tenant").asRuntimeException();
-}
-return describe(new Viewer(tenant, Administration.Rank.valueOf(request.getRank())), request);
-}
+    /// Serves another node's client.
+    public ViewReply serve(ViewRequest request) throws InterruptedException {
+        Tenant tenant = tenants.get().named(request.getTenant());
+        if (tenant == null) {
+            throw Status.UNAVAILABLE
+                    .withDescription("lattice: the node does not know the tenant")
+                    .asRuntimeException();
+        }
+        return describe(
+                new Viewer(tenant, Administration.Rank.valueOf(request.getRank())), request);
+    }
 
-private ViewReply describe(Viewer viewer, ViewRequest request) throws InterruptedException {
-ViewReply.Builder reply = ViewReply.newBuilder();
-return switch (request.getRequestCase()) {
-case WATCHERS -> reply.setWatchers(renewers.addTo(own.watchers(viewer.tenant(), request.getWatchers()), viewer.tenant(), request.getWatchers())).build();
-case LOAD -> reply.setLoad(load.read(viewer, request.getLoad())).build();
-case STATUS -> reply.setStatus(own.report(viewer, request.getStatus())).build();
-case REQUEST_NOT_SET -> throw Status.UNIMPLEMENTED.asRuntimeException();
-};
-}
+    private ViewReply describe(Viewer viewer, ViewRequest request) throws InterruptedException {
+        ViewReply.Builder reply = ViewReply.newBuilder();
+        return switch (request.getRequestCase()) {
+            case WATCHERS ->
+                    reply.setWatchers(
+                                    renewers.addTo(
+                                            own.watchers(viewer.tenant(), request.getWatchers()),
+                                            viewer.tenant(),
+                                            request.getWatchers()))
+                            .build();
+            case LOAD -> reply.setLoad(load.read(viewer, request.getLoad())).build();
+            case STATUS -> reply.setStatus(own.report(viewer, request.getStatus())).build();
+            case REQUEST_NOT_SET -> throw Status.UNIMPLEMENTED.asRuntimeException();
+        };
+    }
 }

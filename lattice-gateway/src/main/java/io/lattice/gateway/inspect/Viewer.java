@@ -11,14 +11,13 @@ public record Viewer(Tenant tenant, Administration.Rank rank) {
         return rank != Administration.Rank.CLIENT;
     }
 
+    /// Returns whether the client may see a tenant's figures.
+    public boolean sees(String name) {
+        return isAdministrator() || tenant.name().equals(name);
+    }
 
-/// Returns whether the client may see a tenant's figures.
-public boolean sees(String name) {
-return isAdministrator() || tenant.name().equals(name);
-}
-
-/// Returns whether the client may see who uses a tenant.
-public boolean seesClientsOf(String name) {
-return rank == Administration.Rank.LISTED || tenant.name().equals(name);
-}
+    /// Returns whether the client may see who uses a tenant.
+    public boolean seesClientsOf(String name) {
+        return rank == Administration.Rank.LISTED || tenant.name().equals(name);
+    }
 }

@@ -77,17 +77,17 @@ public final class TlsReloader implements AutoCloseable {
         // Take the digest before loading, so that a change in between is detected.
         String contents = contents(files);
         TlsMaterial material = TlsMaterial.load(files);
-U use = maker.make(material);
-watched.add(new Watched(port, files, use, material, contents));
+        U use = maker.make(material);
+        watched.add(new Watched(port, files, use, material, contents));
         return use;
     }
 
     /// Returns the material that is in use. Any thread may call it once all files are registered.
-public List<TlsMaterial> materials() {
-return watched.stream().map(port -> port.inUse).toList();
-}
+    public List<TlsMaterial> materials() {
+        return watched.stream().map(port -> port.inUse).toList();
+    }
 
-/// Starts polling.
+    /// Starts polling.
     public void start() {
         if (!watched.isEmpty()) {
             long nanos = interval.toNanos();
@@ -129,7 +129,7 @@ return watched.stream().map(port -> port.inUse).toList();
         private final String port;
         private final TlsFiles files;
         private final Use use;
-private volatile TlsMaterial inUse;
+        private volatile TlsMaterial inUse;
 
         /// The digest of the contents that were last accepted or reported as invalid.
         private String settled;
@@ -138,7 +138,7 @@ private volatile TlsMaterial inUse;
         private String suspect = "";
 
         Watched(String port, TlsFiles files, Use use, TlsMaterial material, String contents) {
-this.inUse = material;
+            this.inUse = material;
             this.port = port;
             this.files = files;
             this.use = use;
@@ -154,7 +154,7 @@ this.inUse = material;
             try {
                 TlsMaterial material = TlsMaterial.load(files);
                 use.swap(material);
-inUse = material;
+                inUse = material;
                 LOG.info(
                         "{}: certificate {} taken up, valid until {}",
                         port,

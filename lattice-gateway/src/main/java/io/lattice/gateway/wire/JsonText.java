@@ -14,17 +14,17 @@ public final class JsonText {
 
     /// Returns a message as a JSON object.
     public static String of(MessageOrBuilder message) {
-return print(PRINTER, message);
-}
+        return print(PRINTER, message);
+    }
 
-/// Returns the same with the fields that are false, zero or empty.
-public static String complete(MessageOrBuilder message) {
-return print(PRINTER.alwaysPrintFieldsWithNoPresence(), message);
-}
+    /// Returns the same with the fields that are false, zero or empty.
+    public static String complete(MessageOrBuilder message) {
+        return print(PRINTER.alwaysPrintFieldsWithNoPresence(), message);
+    }
 
-private static String print(JsonFormat.Printer printer, MessageOrBuilder message) {
-try {
-return printer.print(message);
+    private static String print(JsonFormat.Printer printer, MessageOrBuilder message) {
+        try {
+            return printer.print(message);
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("only an Any can't be printed", e);
         }

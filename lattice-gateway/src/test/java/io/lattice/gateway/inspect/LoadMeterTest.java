@@ -106,7 +106,9 @@ final class LoadMeterTest {
     @CsvSource({
         "/registry/pods/default/web, /registry/pods/",
         "a/b/c/d/e, a/b/c/",
-        "/a/b, /a/", "session:eu:1, session:eu:", "/a/host:80, /a/",
+        "/a/b, /a/",
+        "session:eu:1, session:eu:",
+        "/a/host:80, /a/",
         "flat, ''"
     })
     void aPrefixEndsAtTheThirdSlashOrTheLast(String key, String prefix) {

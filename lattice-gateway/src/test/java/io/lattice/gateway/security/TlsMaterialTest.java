@@ -263,7 +263,9 @@ class TlsMaterialTest {
                                 directory.resolve("old"), Instant.now().minus(Duration.ofDays(700)))
                         .createClient("x");
 
-        assertThat(CommandTls.context(expired.ca(), expired.chain(), expired.key(), true).isClient())
+        assertThat(
+                        CommandTls.context(expired.ca(), expired.chain(), expired.key(), true)
+                                .isClient())
                 .isTrue();
         assertThatThrownBy(() -> CommandTls.context(null, expired.chain(), files.key(), true))
                 .hasMessageContaining("not the certificate's key");

@@ -90,7 +90,9 @@ class ConsoleTasksTest {
     }
 
     private static void delete(String key) {
-        data.client().kv(60).deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)).build());
+        data.client()
+                .kv(60)
+                .deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)).build());
     }
 
     private static long grant() {

@@ -209,7 +209,11 @@ class InspectCommandsTest {
         assertThat(page.getVersionsCount()).isOne();
         assertThat(page.getOlder()).isEqualTo(changed);
         assertThat(
-                        lattice("history", "--prefix=/story/", "--only=deleted", "--exclude=/story/s")
+                        lattice(
+                                        "history",
+                                        "--prefix=/story/",
+                                        "--only=deleted",
+                                        "--exclude=/story/s")
                                 .orThrow()
                                 .out())
                 .contains("deleted 1 key")

@@ -1,7 +1,5 @@
 package io.lattice.it.recovery;
 
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.cluster.Await;
@@ -17,6 +15,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// One of the [PageMachines], with an administrator's shell. It stands in for systemd. All commands and
@@ -72,10 +72,10 @@ final class Host {
 
     /// Repeats commands until their output has some words, and returns that output.
     String until(String script, String words) {
-return until(script, words, output -> output.contains(words));
-}
+        return until(script, words, output -> output.contains(words));
+    }
 
-private String until(String script, String words, Predicate<String> expected) {
+    private String until(String script, String words, Predicate<String> expected) {
         String[] output = {""};
         Await.until(
                 "'%s' prints '%s'".formatted(script, words),
@@ -89,12 +89,15 @@ private String until(String script, String words, Predicate<String> expected) {
     }
 
     /// Repeats a script with `lattice status` until it finds nothing. The elections of a recovery may leave a warning.
-String untilHealthy(String script) {
-Pattern finding = Pattern.compile("(?m)^(PROBLEM: |Warning: (?!In the last))");
-return until(script, "a healthy status", output -> output.contains("The cluster ") && !finding.matcher(output).find());
-}
+    String untilHealthy(String script) {
+        Pattern finding = Pattern.compile("(?m)^(PROBLEM: |Warning: (?!In the last))");
+        return until(
+                script,
+                "a healthy status",
+                output -> output.contains("The cluster ") && !finding.matcher(output).find());
+    }
 
-/// Runs commands of which the last one keeps running, and waits until that prints some words.
+    /// Runs commands of which the last one keeps running, and waits until that prints some words.
     ServerProcess keepRunning(String script, String words) {
         int last = script.lastIndexOf('\n') + 1;
         run(script.substring(0, last));

@@ -290,8 +290,8 @@ class TelemetryTest {
         Set<String> served = new TreeSet<>(scrape(leader).names());
         // BackupMetricsTest checks these, on a node that has a backup.
         served.addAll(AlertsAndBoard.backupMetrics());
-// ConnectionsTest checks this one, on a node that has certificates.
-served.add("lattice_certificate_expiry_timestamp_seconds");
+        // ConnectionsTest checks this one, on a node that has certificates.
+        served.add("lattice_certificate_expiry_timestamp_seconds");
 
         assertThat(served)
                 .containsAll(AlertsAndBoard.metricsOfRules())

@@ -126,12 +126,12 @@ public final class GroupHealth {
     }
 
     /// Returns the current duration of an fsync on this node, or -1 if its disk is idle.
-public long fsyncMs() {
-GroupPicture group = picture;
-return group == null ? -1 : group.fsyncMs();
-}
+    public long fsyncMs() {
+        GroupPicture group = picture;
+        return group == null ? -1 : group.fsyncMs();
+    }
 
-/// Returns whether another member responds to this one.
+    /// Returns whether another member responds to this one.
     public boolean reaches(String raftId) {
         GroupPicture group = picture;
         return group == null || group.self().reaches(raftId);

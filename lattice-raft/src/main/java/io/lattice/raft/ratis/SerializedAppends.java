@@ -275,9 +275,9 @@ final class SerializedAppends {
     private CompletableFuture<AppendEntriesReplyProto> appendNow(
             RaftGroupId group, AppendEntriesRequestProto request) throws IOException {
         // This throws for an unknown group, which therefore leaves no entry.
-DivisionInfo info = server.getDivision(group).getInfo();
-Term term = term(group);
-Lock quick = term.changes.writeLock();
+        DivisionInfo info = server.getDivision(group).getInfo();
+        Term term = term(group);
+        Lock quick = term.changes.writeLock();
         if (quick.tryLock()) {
             try {
                 if (!changesRole(info, term.stored, request)) {
@@ -296,14 +296,14 @@ Lock quick = term.changes.writeLock();
     }
 
     private Term term(RaftGroupId group) {
-return terms.computeIfAbsent(group, _ -> new Term());
+        return terms.computeIfAbsent(group, _ -> new Term());
     }
 
     /// Handles a request that may store a term or a vote.
     private <T> T changingTerm(RaftGroupId group, CheckedSupplier<T, IOException> request)
             throws IOException {
         long current = server.getDivision(group).getInfo().getCurrentTerm();
-Term term = term(group);
+        Term term = term(group);
         Lock slow = term.changes.readLock();
         slow.lock();
         try {
@@ -319,8 +319,9 @@ Term term = term(group);
     /// Returns whether a request meets a change of this node's role or term. Returns false if the group is
     /// not running, so that the rejection happens on the caller's thread: Ratis reports a
     /// heartbeat's failure to the leader only if it is thrown.
-    private static boolean changesRole(DivisionInfo info, long storedTerm, AppendEntriesRequestProto request) {
-return info.getLifeCycleState().isRunning()
+    private static boolean changesRole(
+            DivisionInfo info, long storedTerm, AppendEntriesRequestProto request) {
+        return info.getLifeCycleState().isRunning()
                 && (info.getCurrentTerm() < request.getLeaderTerm()
                         || info.getCurrentTerm() != storedTerm
                         || !info.isFollower());

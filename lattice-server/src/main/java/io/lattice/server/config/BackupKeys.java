@@ -57,8 +57,7 @@ final class BackupKeys {
     private static final ConfigKey<Boolean> S3_PATH_STYLE =
             ConfigKey.optional("backup.s3_path_style", ValueType.bool());
 
-    static final ConfigKey<Path> S3_CA =
-            ConfigKey.optional("backup.s3_ca_path", ValueType.path());
+    static final ConfigKey<Path> S3_CA = ConfigKey.optional("backup.s3_ca_path", ValueType.path());
 
     static final ConfigKey<Path> S3_CREDENTIALS =
             ConfigKey.optional("backup.s3_credentials_path", ValueType.path());

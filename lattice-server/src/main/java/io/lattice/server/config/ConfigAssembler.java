@@ -1,6 +1,5 @@
 package io.lattice.server.config;
 
-import java.time.Duration;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
 import io.lattice.gateway.security.SignMethod;
@@ -34,6 +33,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +85,9 @@ final class ConfigAssembler {
                                 settings.getOrDefault(ConfigKeys.TELEMETRY_LOG_FILES)),
                         settings.getOrDefault(ConfigKeys.TELEMETRY_SLOW_REQUEST),
                         auditLog(),
-                        settings.getOrDefault(PlacementKeys.TENANT_SERIES), Duration.ofDays(settings.getOrDefault(ConfigKeys.TELEMETRY_CERTIFICATE_DAYS)));
+                        settings.getOrDefault(PlacementKeys.TENANT_SERIES),
+                        Duration.ofDays(
+                                settings.getOrDefault(ConfigKeys.TELEMETRY_CERTIFICATE_DAYS)));
         Tuning tuning = tuning();
 
         for (ConfigRules.Violation violation :
@@ -100,7 +102,15 @@ final class ConfigAssembler {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return new LatticeConfig(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning, Contradictions.of(settings));
+        return new LatticeConfig(
+                controlPlane,
+                cluster,
+                grpc,
+                storage,
+                tenants,
+                telemetry,
+                tuning,
+                Contradictions.of(settings));
     }
 
     private ControlPlane controlPlane(GrpcListener grpc) {

@@ -334,8 +334,10 @@ final class ConfigKeys {
                     Duration.ofMillis(500));
     static final ConfigKey<Path> TELEMETRY_AUDIT_LOG =
             ConfigKey.optional("telemetry.audit_log_path", ValueType.path());
-    static final ConfigKey<Integer> TELEMETRY_CERTIFICATE_DAYS = ConfigKey.withDefault("telemetry.certificate_warning_days", ValueType.int32(0, 365), 21);
-static final ConfigKey<Boolean> TELEMETRY_AUDIT_READS =
+    static final ConfigKey<Integer> TELEMETRY_CERTIFICATE_DAYS =
+            ConfigKey.withDefault(
+                    "telemetry.certificate_warning_days", ValueType.int32(0, 365), 21);
+    static final ConfigKey<Boolean> TELEMETRY_AUDIT_READS =
             ConfigKey.withDefault("telemetry.audit_reads", ValueType.bool(), false);
     static final ConfigKey<Long> TELEMETRY_AUDIT_BYTES =
             ConfigKey.withDefault(
@@ -524,7 +526,8 @@ static final ConfigKey<Boolean> TELEMETRY_AUDIT_READS =
                     TELEMETRY_LOG_FILES,
                     TELEMETRY_SLOW_REQUEST,
                     TELEMETRY_AUDIT_LOG,
-                    TELEMETRY_AUDIT_READS, TELEMETRY_CERTIFICATE_DAYS,
+                    TELEMETRY_AUDIT_READS,
+                    TELEMETRY_CERTIFICATE_DAYS,
                     TELEMETRY_AUDIT_BYTES,
                     TELEMETRY_AUDIT_FILES,
                     RAFT_ELECTION_TIMEOUT_MIN,

@@ -34,7 +34,8 @@ public record LatticeConfig(
         Storage storage,
         Tenants tenants,
         Telemetry telemetry,
-        Tuning tuning, List<ConfigException.Problem> contradictions) {
+        Tuning tuning,
+        List<ConfigException.Problem> contradictions) {
     /// The minimum value of `raft.snapshot_threshold_entries`.
     public static final int SNAPSHOT_ENTRIES_MIN = 100;
 
@@ -45,7 +46,7 @@ public record LatticeConfig(
     public static final int TXN_OPS_MAX = 100_000;
 
     public LatticeConfig {
-contradictions = List.copyOf(contradictions);
+        contradictions = List.copyOf(contradictions);
         List<ConfigRules.Violation> violations =
                 ConfigRules.check(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning);
         if (!violations.isEmpty()) {
@@ -90,7 +91,8 @@ contradictions = List.copyOf(contradictions);
                         cluster.tls(),
                         cluster.callerTls(),
                         cluster.plainPort());
-        return new LatticeConfig(controlPlane, renamed, grpc, storage, tenants, telemetry, tuning, contradictions);
+        return new LatticeConfig(
+                controlPlane, renamed, grpc, storage, tenants, telemetry, tuning, contradictions);
     }
 
     /// Returns the `durability` section.
@@ -399,7 +401,7 @@ contradictions = List.copyOf(contradictions);
     /// @param slowRequest calls that take at least this long are logged; zero disables this
     /// @param auditLog the audit log settings; null if there is no audit log
     /// @param tenantsMax the number of tenants that have metrics of their own
-/// @param certificateWarning how long before its end a certificate is reported
+    /// @param certificateWarning how long before its end a certificate is reported
     public record Telemetry(
             boolean enabled,
             @Nullable HostPort metricsBind,
@@ -409,7 +411,8 @@ contradictions = List.copyOf(contradictions);
             LogOutputs logOutputs,
             Duration slowRequest,
             @Nullable AuditLog auditLog,
-            int tenantsMax, Duration certificateWarning) {
+            int tenantsMax,
+            Duration certificateWarning) {
         public Telemetry {
             if (metricsBind != null) {
                 ConfigKeys.TELEMETRY_METRICS_BIND.require(metricsBind);

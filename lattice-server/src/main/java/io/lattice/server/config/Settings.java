@@ -1,6 +1,5 @@
 package io.lattice.server.config;
 
-import java.util.Objects;
 import io.lattice.server.config.ConfigException.Problem;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -121,11 +121,15 @@ final class Settings {
     }
 
     /// Describes a key that is set as a problem, without reporting it.
-Problem problem(ConfigKey<?> key, String allowed) {
-return new Problem(place(key).toString(), key.name(), render(Objects.requireNonNull(raw.get(key.name())).toml()), allowed);
-}
+    Problem problem(ConfigKey<?> key, String allowed) {
+        return new Problem(
+                place(key).toString(),
+                key.name(),
+                render(Objects.requireNonNull(raw.get(key.name())).toml()),
+                allowed);
+    }
 
-boolean isBroken(ConfigKey<?> key) {
+    boolean isBroken(ConfigKey<?> key) {
         return broken.contains(key.name());
     }
 

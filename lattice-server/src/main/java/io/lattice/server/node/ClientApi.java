@@ -1,9 +1,7 @@
 package io.lattice.server.node;
 
-import io.grpc.ServerInterceptors;
-import io.lattice.gateway.inspect.ViewExchange;
-import io.lattice.gateway.inspect.LifeHeader;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -18,8 +16,10 @@ import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.ListeningSocket;
 import io.lattice.gateway.inspect.LeaseRenewers;
+import io.lattice.gateway.inspect.LifeHeader;
 import io.lattice.gateway.inspect.LoadMeter;
 import io.lattice.gateway.inspect.NodeViews;
+import io.lattice.gateway.inspect.ViewExchange;
 import io.lattice.gateway.routing.TenantRouter;
 import io.lattice.gateway.rpc.CallLimits;
 import io.lattice.gateway.rpc.CheckedRequests;
@@ -50,7 +50,7 @@ final class ClientApi {
     private final @Nullable AuditLog audit;
     private final CallLimits limits;
     private final LoadMeter load;
-private final ViewExchange exchange;
+    private final ViewExchange exchange;
 
     ClientApi(
             NodeContext node, HostedGroups groups, NodeTelemetry telemetry, @Nullable PortTls tls) {
@@ -85,8 +85,14 @@ private final ViewExchange exchange;
                                 admission::isMaintenance);
         this.limits = new CallLimits(admission, tenants, node.pools(), node.reads().memory());
         this.load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
-admission.onOverQuota(load::countRefusal);
-this.exchange = new ViewExchange(telemetry.reports(), load, renewers, tenants, node.access().adminParts().groups());
+        admission.onOverQuota(load::countRefusal);
+        this.exchange =
+                new ViewExchange(
+                        telemetry.reports(),
+                        load,
+                        renewers,
+                        tenants,
+                        node.access().adminParts().groups());
     }
 
     /// Returns the interceptors of all services, in calling order.
@@ -105,7 +111,7 @@ this.exchange = new ViewExchange(telemetry.reports(), load, renewers, tenants, n
 
     private Stream<ServerServiceDefinition> services() {
         NodeViews views = new NodeViews(admission, exchange);
-LifeHeader life = new LifeHeader(node.access().adminParts().groups().life());
+        LifeHeader life = new LifeHeader(node.access().adminParts().groups().life());
         ServerNameUrls urls = new ServerNameUrls(node.tenants());
         return Stream.concat(
                 EtcdServices.API.stream()
@@ -130,7 +136,7 @@ LifeHeader life = new LifeHeader(node.access().adminParts().groups().life());
                         NodeContext.ACCESS_POLL_PAUSE,
                         limits::endDenied);
         node.access().offerViews(exchange);
-return ClientPort.start(
+        return ClientPort.start(
                 new ClientPort.Listeners(sockets, tls, config.grpc().rules()),
                 ClientPortMapping.limits(config, checks, files, groups.all().size()),
                 services().map(checks::check).toList(),

@@ -1,10 +1,7 @@
 package io.lattice.server.node;
 
-import io.grpc.Status;
-import io.lattice.proto.peer.ViewRequest;
-import io.lattice.gateway.inspect.ViewExchange;
-import io.lattice.proto.peer.ViewReply;
 import io.grpc.Deadline;
+import io.grpc.Status;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Client;
@@ -15,12 +12,15 @@ import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.groups.MemberChoice;
+import io.lattice.gateway.inspect.ViewExchange;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.NameRecord;
 import io.lattice.proto.peer.NodeState;
+import io.lattice.proto.peer.ViewReply;
+import io.lattice.proto.peer.ViewRequest;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
@@ -93,8 +93,8 @@ final class ClusterAccess implements AutoCloseable {
     /// The groups of this node. There are none until [#offer].
     private volatile @Nullable HostedGroups groups;
 
-/// Null until the node serves clients.
-private volatile @Nullable ViewExchange views;
+    /// Null until the node serves clients.
+    private volatile @Nullable ViewExchange views;
 
     /// Creates the parts, without opening a connection or starting a thread.
     ///
@@ -174,7 +174,7 @@ private volatile @Nullable ViewExchange views;
         followed.addTo(service);
         service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());
         service.handle(GroupsGrpc.getRecallMethod(), this::greet);
-service.handle(GroupsGrpc.getViewMethod(), (request, _) -> view(request));
+        service.handle(GroupsGrpc.getViewMethod(), (request, _) -> view(request));
         service.handle(
                 GroupsGrpc.getGreetMethod(),
                 (request, deadline) ->
@@ -182,19 +182,21 @@ service.handle(GroupsGrpc.getViewMethod(), (request, _) -> view(request));
     }
 
     /// Lets other nodes describe this one to their clients.
-void offerViews(ViewExchange offered) {
-views = offered;
-}
+    void offerViews(ViewExchange offered) {
+        views = offered;
+    }
 
-private ViewReply view(ViewRequest request) throws InterruptedException {
-ViewExchange offered = views;
-if (offered == null) {
-throw Status.UNAVAILABLE.withDescription("lattice: the node is starting").asRuntimeException();
-}
-return offered.serve(request);
-}
+    private ViewReply view(ViewRequest request) throws InterruptedException {
+        ViewExchange offered = views;
+        if (offered == null) {
+            throw Status.UNAVAILABLE
+                    .withDescription("lattice: the node is starting")
+                    .asRuntimeException();
+        }
+        return offered.serve(request);
+    }
 
-/// Waits until the cluster has added this node, if the node is outside the first group of a cluster
+    /// Waits until the cluster has added this node, if the node is outside the first group of a cluster
     /// without a control plane.
     void awaitListed() throws InterruptedException {
         LatticeConfig.Cluster cluster = config.cluster();

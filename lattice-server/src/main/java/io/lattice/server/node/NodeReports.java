@@ -1,13 +1,12 @@
 package io.lattice.server.node;
 
-import io.lattice.gateway.inspect.ViewExchange;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.inspect.NodeViews;
+import io.lattice.gateway.inspect.ViewExchange;
 import io.lattice.gateway.inspect.Viewer;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.command.PublishMember;
@@ -73,15 +72,16 @@ final class NodeReports implements ViewExchange.Source {
     private final ClusterAccess access;
     private final AdminParts parts;
     private final NodeObserver observer;
-private final VitalsMeter vitals;
+    private final VitalsMeter vitals;
 
     NodeReports(
             LatticeConfig config,
             HostedGroups groups,
             Manifests manifests,
             ClusterAccess access,
-            NodeObserver observer, VitalsMeter vitals) {
-this.vitals = vitals;
+            NodeObserver observer,
+            VitalsMeter vitals) {
+        this.vitals = vitals;
         this.config = config;
         this.groups = groups;
         this.manifests = manifests;
@@ -124,8 +124,9 @@ this.vitals = vitals;
                         .map(Probe::start)
                         .toList();
         addTenants(report, viewer);
-report.setVitals(vitals.report(viewer, probes.stream().map(probe -> probe.group().raft()).toList()));
-if (config.admin().allowedLevel() < FeatureLevel.own()) {
+        report.setVitals(
+                vitals.report(viewer, probes.stream().map(probe -> probe.group().raft()).toList()));
+        if (config.admin().allowedLevel() < FeatureLevel.own()) {
             report.setHeldLevel(config.admin().allowedLevel());
         }
         if (manifests instanceof OwnManifests own) {
@@ -289,7 +290,8 @@ if (config.admin().allowedLevel() < FeatureLevel.own()) {
                                     .setSickness(GroupHealth.describe(sickness)));
             Long lag = raft.metrics().lagEntries(member.raftId());
             // A member that has acknowledged nothing to this leader seems to lack the whole log.
-if (lag != null && !(lag > raft.view().appliedIndex() && !listed.getSickness().isEmpty())) {
+            if (lag != null
+                    && !(lag > raft.view().appliedIndex() && !listed.getSickness().isEmpty())) {
                 listed.setLagEntries(lag);
             }
         }
@@ -333,7 +335,12 @@ if (lag != null && !(lag > raft.view().appliedIndex() && !listed.getSickness().i
     /// Returns whether a tenant must be among the listed ones, so that the verdict can consider it.
     private static boolean needsWatching(TenantReport tenant) {
         TenantBackup.State backup = tenant.getBackup().getState();
-        return tenant.getAlarmsCount() > 0 || tenant.hasGapSeconds() || (tenant.getQuotaBytes() > 0 && 2 * tenant.getStoredBytes() > tenant.getQuotaBytes()) || tenant.getBackup().getLagSeconds() > tenant.getBackup().getIntervalSeconds() || backup == TenantBackup.State.NO_BASE
+        return tenant.getAlarmsCount() > 0
+                || tenant.hasGapSeconds()
+                || (tenant.getQuotaBytes() > 0
+                        && 2 * tenant.getStoredBytes() > tenant.getQuotaBytes())
+                || tenant.getBackup().getLagSeconds() > tenant.getBackup().getIntervalSeconds()
+                || backup == TenantBackup.State.NO_BASE
                 || backup == TenantBackup.State.FAILING
                 || backup == TenantBackup.State.ARRIVING;
     }
@@ -365,10 +372,10 @@ if (lag != null && !(lag > raft.view().appliedIndex() && !listed.getSickness().i
             }
         }
         long gapSecond = hosted.state().backup().getGapSecond();
-if (gapSecond > 0) {
-report.setGapSeconds(Instant.now().getEpochSecond() - gapSecond);
-}
-switch (BackupStates.of(hosted, config.backup(), parts.backups().imports())) {
+        if (gapSecond > 0) {
+            report.setGapSeconds(Instant.now().getEpochSecond() - gapSecond);
+        }
+        switch (BackupStates.of(hosted, config.backup(), parts.backups().imports())) {
             case BackupState.On on ->
                     report.getBackupBuilder()
                             .setState(on.backup().getState())

@@ -1,8 +1,5 @@
 package io.lattice.server.node;
 
-import io.lattice.gateway.security.TlsReloader;
-import io.lattice.server.vitals.Disks;
-import io.lattice.server.vitals.CertificateDates;
 import io.grpc.ServerTransportFilter;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.RequestIds;
@@ -11,6 +8,7 @@ import io.lattice.gateway.http.HealthEndpoints;
 import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.gateway.security.PortTls;
+import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.catalog.Manifests;
@@ -20,6 +18,8 @@ import io.lattice.server.observability.CallMetrics;
 import io.lattice.server.observability.Instruments;
 import io.lattice.server.observability.SlowRequests;
 import io.lattice.server.observability.Telemetry;
+import io.lattice.server.vitals.CertificateDates;
+import io.lattice.server.vitals.Disks;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
@@ -39,10 +39,11 @@ final class NodeTelemetry implements AutoCloseable {
     private final PendingJoins joins;
     private final NodeStatus status;
     private final HealthEndpoints endpoints;
-private final Instruments instruments;
+    private final Instruments instruments;
     private volatile @Nullable Telemetry ports;
 
-    NodeTelemetry(NodeContext node, Manifests manifests, HostedGroups groups, TlsReloader certificates) {
+    NodeTelemetry(
+            NodeContext node, Manifests manifests, HostedGroups groups, TlsReloader certificates) {
         this.config = node.config();
         this.groups = groups;
         this.calls =
@@ -61,10 +62,20 @@ private final Instruments instruments;
         this.joins = new PendingJoins(groups, node.access());
         this.status = new NodeStatus(groups, node.tenants(), node.manifests(), joins);
         this.endpoints = new HealthEndpoints(status);
-this.instruments = new Instruments(calls, () -> durations(RaftMetrics::syncs), () -> durations(RaftMetrics::applies), routing, observer::links, endpoints.checks(), new Disks(config.paths().dataDir(), config.paths().walDir()), new CertificateDates(certificates::materials));
-VitalsMeter vitals = new VitalsMeter(node, groups, instruments);
-this.reports = new NodeReports(config, groups, manifests, node.access(), observer, vitals);
-node.threads().repeat("the poll of the node's vitals", VitalsMeter.POLL_PAUSE, vitals::poll);
+        this.instruments =
+                new Instruments(
+                        calls,
+                        () -> durations(RaftMetrics::syncs),
+                        () -> durations(RaftMetrics::applies),
+                        routing,
+                        observer::links,
+                        endpoints.checks(),
+                        new Disks(config.paths().dataDir(), config.paths().walDir()),
+                        new CertificateDates(certificates::materials));
+        VitalsMeter vitals = new VitalsMeter(node, groups, instruments);
+        this.reports = new NodeReports(config, groups, manifests, node.access(), observer, vitals);
+        node.threads()
+                .repeat("the poll of the node's vitals", VitalsMeter.POLL_PAUSE, vitals::poll);
     }
 
     /// Starts observing the node and opens the telemetry ports, unless telemetry is disabled.
@@ -80,7 +91,7 @@ node.threads().repeat("the poll of the node's vitals", VitalsMeter.POLL_PAUSE, v
                         TelemetryMapping.ports(config.telemetry(), clientTls),
                         observer::poll,
                         instruments,
-RaftMetrics::ratis,
+                        RaftMetrics::ratis,
                         endpoints);
     }
 
@@ -116,10 +127,10 @@ RaftMetrics::ratis,
     }
 
     ServerTransportFilter clientCertificates() {
-return instruments.certificates().filter();
-}
+        return instruments.certificates().filter();
+    }
 
-NodeReports reports() {
+    NodeReports reports() {
         return reports;
     }
 

@@ -57,7 +57,8 @@ final class StartSteps {
         HostedGroups groups = new HostedGroups(raft, node, manifests.agreed());
         servePeers(access, raft, groups);
         // Opening the groups may take long, and liveness probes need a response in the meantime.
-        NodeTelemetry telemetry = rollback.add(new NodeTelemetry(node, manifests, groups, certificates));
+        NodeTelemetry telemetry =
+                rollback.add(new NodeTelemetry(node, manifests, groups, certificates));
         telemetry.start(clientTls);
         openGroups(node, groups);
         followManifests(node, manifests, groups);

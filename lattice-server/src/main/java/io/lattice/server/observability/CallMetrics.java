@@ -1,6 +1,5 @@
 package io.lattice.server.observability;
 
-import java.util.function.Predicate;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -28,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -216,20 +216,20 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
     /// Returns the totals over all methods of the etcd API.
     public Totals totals() {
-return totals(Method::isEtcd);
-}
+        return totals(Method::isEtcd);
+    }
 
-/// Returns the numbers of puts, with the bytes of all methods.
-public Totals puts() {
-return totals(method -> method.name.equals("Put"));
-}
+    /// Returns the numbers of puts, with the bytes of all methods.
+    public Totals puts() {
+        return totals(method -> method.name.equals("Put"));
+    }
 
-private Totals totals(Predicate<Method> counted) {
-long requests = 0;
-long errors = 0;
-for (Method method : all()) {
-if (counted.test(method)) {
-requests += method.started.sum();
+    private Totals totals(Predicate<Method> counted) {
+        long requests = 0;
+        long errors = 0;
+        for (Method method : all()) {
+            if (counted.test(method)) {
+                requests += method.started.sum();
                 for (Status.Code code : CODES) {
                     if (code != Status.Code.OK && code != Status.Code.CANCELLED) {
                         errors += method.handled[code.value()].sum();

@@ -1,10 +1,10 @@
 package io.lattice.server.observability;
 
-import io.lattice.server.vitals.Disks;
-import io.lattice.server.vitals.CertificateDates;
 import io.lattice.gateway.health.HealthChecks;
 import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.server.vitals.CertificateDates;
+import io.lattice.server.vitals.Disks;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -21,4 +21,6 @@ public record Instruments(
         Supplier<List<DurationHistogram>> applies,
         RoutingCounts routing,
         Supplier<List<Peer>> peers,
-        HealthChecks health, Disks disks, CertificateDates certificates) {}
+        HealthChecks health,
+        Disks disks,
+        CertificateDates certificates) {}

@@ -35,7 +35,7 @@ final class NodeCollector extends Collector {
         consensus(families, snapshot);
         groups(families, snapshot);
         sickness(families, snapshot);
-deadlines(families);
+        deadlines(families);
         tenants(families, snapshot);
         new BackupMetrics(families).add(snapshot.tenants());
         etcd.add(families, snapshot);
@@ -140,8 +140,13 @@ deadlines(families);
                         Type.GAUGE,
                         "Index of the group's last log entry that is applied here.",
                         "group");
-        MetricFamilies.Family changes = families.labelled("lattice_group_leader_changes_total", Type.COUNTER, "The group's leaders after the first one that this node has seen.", "group");
-MetricFamilies.Family durability =
+        MetricFamilies.Family changes =
+                families.labelled(
+                        "lattice_group_leader_changes_total",
+                        Type.COUNTER,
+                        "The group's leaders after the first one that this node has seen.",
+                        "group");
+        MetricFamilies.Family durability =
                 families.labelled(
                         "lattice_group_durability",
                         Type.GAUGE,
@@ -155,22 +160,41 @@ MetricFamilies.Family durability =
             leading.add(raft.leading() ? 1 : 0, group.name());
             listening.add(raft.listening() ? 1 : 0, group.name());
             applied.add(raft.log().applied(), group.name());
-changes.add(raft.leaderChanges(), group.name());
+            changes.add(raft.leaderChanges(), group.name());
         }
     }
 
     private void deadlines(MetricFamilies families) {
-MetricFamilies.Family expiry = families.labelled("lattice_certificate_expiry_timestamp_seconds", Type.GAUGE, "When the first certificate of a kind expires: node, ca or client.", "kind");
-instruments.certificates().earliest().forEach((kind, second) -> expiry.add(second.longValue(), kind.name().toLowerCase(Locale.ROOT)));
-MetricFamilies.Family size = families.labelled("lattice_disk_size_bytes", Type.GAUGE, "The size of a directory's file system.", "directory");
-MetricFamilies.Family free = families.labelled("lattice_disk_free_bytes", Type.GAUGE, "The free space of a directory's file system.", "directory");
-for (DiskReport disk : instruments.disks().reports()) {
-size.add(disk.getBytes(), disk.getDirectory());
-free.add(disk.getFreeBytes(), disk.getDirectory());
-}
-}
+        MetricFamilies.Family expiry =
+                families.labelled(
+                        "lattice_certificate_expiry_timestamp_seconds",
+                        Type.GAUGE,
+                        "When the first certificate of a kind expires: node, ca or client.",
+                        "kind");
+        instruments
+                .certificates()
+                .earliest()
+                .forEach((kind, second) ->
+                        expiry.add(second.longValue(), kind.name().toLowerCase(Locale.ROOT)));
+        MetricFamilies.Family size =
+                families.labelled(
+                        "lattice_disk_size_bytes",
+                        Type.GAUGE,
+                        "The size of a directory's file system.",
+                        "directory");
+        MetricFamilies.Family free =
+                families.labelled(
+                        "lattice_disk_free_bytes",
+                        Type.GAUGE,
+                        "The free space of a directory's file system.",
+                        "directory");
+        for (DiskReport disk : instruments.disks().reports()) {
+            size.add(disk.getBytes(), disk.getDirectory());
+            free.add(disk.getFreeBytes(), disk.getDirectory());
+        }
+    }
 
-private static void sickness(MetricFamilies families, NodeSnapshot snapshot) {
+    private static void sickness(MetricFamilies families, NodeSnapshot snapshot) {
         MetricFamilies.Family sick =
                 families.labelled(
                         "lattice_node_sick",

@@ -1,6 +1,5 @@
 package io.lattice.server.config;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +11,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -436,7 +436,8 @@ class ConfigLoaderTest extends ConfigFixture {
                                         valid.backup()),
                                 valid.tenants(),
                                 valid.telemetry(),
-                                valid.tuning(), List.of()))
+                                valid.tuning(),
+                                List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("durability.quorum_size: found 7");
     }

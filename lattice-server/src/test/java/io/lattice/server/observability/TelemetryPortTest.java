@@ -1,8 +1,5 @@
 package io.lattice.server.observability;
 
-import java.nio.file.Path;
-import io.lattice.server.vitals.Disks;
-import io.lattice.server.vitals.CertificateDates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -17,6 +14,8 @@ import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.metrics.LibraryMetrics;
 import io.lattice.raft.metrics.PeerLink;
+import io.lattice.server.vitals.CertificateDates;
+import io.lattice.server.vitals.Disks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,6 +25,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +72,9 @@ class TelemetryPortTest {
                                                                 DurationHistogram.ofPeers().read()),
                                                         true,
                                                         0)),
-                                health.checks(), new Disks(Path.of("."), Path.of(".")), new CertificateDates(List::of)),
+                                health.checks(),
+                                new Disks(Path.of("."), Path.of(".")),
+                                new CertificateDates(List::of)),
                         () ->
                                 List.of(
                                         new LibraryMetrics("log_appender", "", ratis),
@@ -301,7 +303,9 @@ class TelemetryPortTest {
                                         List::of,
                                         new RoutingCounts(),
                                         List::of,
-                                        health.checks(), new Disks(Path.of("."), Path.of(".")), new CertificateDates(List::of)),
+                                        health.checks(),
+                                        new Disks(Path.of("."), Path.of(".")),
+                                        new CertificateDates(List::of)),
                                 List::of,
                                 health))
                 .isInstanceOf(IOException.class)

@@ -331,8 +331,10 @@ public final class ReadView implements AutoCloseable {
         if (change.isCreation() || change.revision() - 1 < compactRevision(keyspace)) {
             return null;
         }
-        // A transaction may have deleted and created the key already, which breaks the chain of its events.
-if (!change.namesPrevious() || (change.isDeletion() && change.previousMain() == change.revision())) {
+        // A transaction may have deleted and created the key already, which breaks the chain of its
+        // events.
+        if (!change.namesPrevious()
+                || (change.isDeletion() && change.previousMain() == change.revision())) {
             return StoredKeys.at(store, change.key(), change.revision() - 1);
         }
         return StoredKeys.walk(

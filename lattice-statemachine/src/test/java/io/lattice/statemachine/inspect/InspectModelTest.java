@@ -128,9 +128,11 @@ final @Tag(Seeds.MODEL) class InspectModelTest {
             try (ReadView view = driver.store().view()) {
                 // A late page of the tree gives up counting.
                 boolean hurried = !(first instanceof BrowseRequest);
-                // How often a page asks depends on a background count, and must not change the history.
-Random clock = new Random(random.nextLong());
-PageBudget budget = new PageBudget(random.nextInt(4), () -> hurried && clock.nextInt(6) == 0);
+                // How often a page asks depends on a background count, and must not change the
+                // history.
+                Random clock = new Random(random.nextLong());
+                PageBudget budget =
+                        new PageBudget(random.nextInt(4), () -> hurried && clock.nextInt(6) == 0);
                 page =
                         reader.apply(
                                 new InspectedView(view, KEYSPACE, Caller.UNKNOWN, budget), request);

@@ -1,8 +1,5 @@
 package io.lattice.statemachine.watch;
 
-import org.junit.jupiter.api.io.TempDir;
-import io.lattice.statemachine.apply.StoreDriver;
-import java.nio.file.Path;
 import static io.lattice.statemachine.apply.Requests.command;
 import static io.lattice.statemachine.apply.Requests.compact;
 import static io.lattice.statemachine.apply.Requests.del;
@@ -13,11 +10,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.proto.mvccpb.Event;
+import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.mvcc.ReadView;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// What an event is sent as, and the record before it.
 class WatchEventTest extends WatchHubFixture {
@@ -80,21 +80,24 @@ class WatchEventTest extends WatchHubFixture {
     }
 
     @Test
-void bothDeletionsOfAKeyInOneTransactionHaveTheRecordOfTheRevisionBefore(@TempDir Path other) {
-List<Event> events = new ArrayList<>();
-// The fixture's store would leave the second deletion to a sweep.
-try (StoreDriver driver = StoreDriver.create(other)) {
-driver.apply(command(put("a", "old")));
-driver.apply(command(success(del("a", "\0"), op(put("a", "new")), del("a", "\0"))));
-try (ReadView view = driver.store().view()) {
-view.scanHistory(KEYSPACE, 3, 3, change -> events.add(event(new WatchEvent(change), view)));
-}
-}
+    void bothDeletionsOfAKeyInOneTransactionHaveTheRecordOfTheRevisionBefore(@TempDir Path other) {
+        List<Event> events = new ArrayList<>();
+        // The fixture's store would leave the second deletion to a sweep.
+        try (StoreDriver driver = StoreDriver.create(other)) {
+            driver.apply(command(put("a", "old")));
+            driver.apply(command(success(del("a", "\0"), op(put("a", "new")), del("a", "\0"))));
+            try (ReadView view = driver.store().view()) {
+                view.scanHistory(
+                        KEYSPACE, 3, 3, change -> events.add(event(new WatchEvent(change), view)));
+            }
+        }
 
-assertThat(events).extracting(event -> event.getPrevKv().getValue().toStringUtf8()).containsExactly("old", "", "old");
-}
+        assertThat(events)
+                .extracting(event -> event.getPrevKv().getValue().toStringUtf8())
+                .containsExactly("old", "", "old");
+    }
 
-@Test
+    @Test
     void theRecordBeforeIsThatOfTheRevisionBeforeAndGoneAtTheCompactRevision() {
         apply(command(put("a", "1")));
         apply(command(put("a", "2")));

@@ -1,12 +1,11 @@
 package io.lattice.cli.backup.commands;
 
-import io.lattice.cli.terminal.OutputFormat;
-import io.lattice.proto.console.TimelineContents;
-import java.io.PrintWriter;
-import io.lattice.proto.console.BackupContents;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.TenantArchive;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.Table;
+import io.lattice.proto.console.BackupContents;
+import io.lattice.proto.console.TimelineContents;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.Timeline;
@@ -14,7 +13,7 @@ import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -70,10 +69,12 @@ final class BackupListCommand implements Callable<Integer> {
         try (Archive archive = source.open(environment)) {
             for (TenantArchive saved : Task.map(archive.tenants(tenant), archive::tenant)) {
                 for (Timeline timeline : saved.all()) {
-add(table, timeline, String.join(",", saved.lives(timeline)));
-contents.addTimelines(describe(timeline, timeline.spans()).addAllLives(saved.lives(timeline)));
-}
-saved.folder().erasures().forEach(erasure -> contents.addNotes(erasure.describe()));
+                    add(table, timeline, String.join(",", saved.lives(timeline)));
+                    contents.addTimelines(
+                            describe(timeline, timeline.spans())
+                                    .addAllLives(saved.lives(timeline)));
+                }
+                saved.folder().erasures().forEach(erasure -> contents.addNotes(erasure.describe()));
             }
             Owners owners = archive.owners();
             if (!owners.owner().isEmpty()) {
@@ -87,20 +88,34 @@ saved.folder().erasures().forEach(erasure -> contents.addNotes(erasure.describe(
                                             + " has come back since it was succeeded, so a restore needs --life"));
         }
         PrintWriter out = spec.commandLine().getOut();
-OutputFormat.of(spec).print(contents, () -> {
-table.print(out);
-contents.getNotesList().forEach(out::println);
-});
-return ExitCode.OK;
-}
+        OutputFormat.of(spec)
+                .print(
+                        contents,
+                        () -> {
+                            table.print(out);
+                            contents.getNotesList().forEach(out::println);
+                        });
+        return ExitCode.OK;
+    }
 
-static TimelineContents.Builder describe(Timeline timeline, List<Timeline.Span> spans) {
-TimelineContents.Builder contents = TimelineContents.newBuilder().setTenant(timeline.id().tenant()).setTimeline(timeline.id().id()).setBases(timeline.bases().size()).setSegments(timeline.segments().size()).setBytes(timeline.bytes(timeline.objects()));
-spans.forEach(span -> contents.addSpansBuilder().setFirstRevision(span.first().revision()).setLastRevision(span.last().revision()).setFirstSecond(span.first().second()).setLastSecond(span.last().second()));
-return contents;
-}
+    static TimelineContents.Builder describe(Timeline timeline, List<Timeline.Span> spans) {
+        TimelineContents.Builder contents =
+                TimelineContents.newBuilder()
+                        .setTenant(timeline.id().tenant())
+                        .setTimeline(timeline.id().id())
+                        .setBases(timeline.bases().size())
+                        .setSegments(timeline.segments().size())
+                        .setBytes(timeline.bytes(timeline.objects()));
+        spans.forEach(span ->
+                contents.addSpansBuilder()
+                        .setFirstRevision(span.first().revision())
+                        .setLastRevision(span.last().revision())
+                        .setFirstSecond(span.first().second())
+                        .setLastSecond(span.last().second()));
+        return contents;
+    }
 
-private static void add(Table table, Timeline timeline, String lives) {
+    private static void add(Table table, Timeline timeline, String lives) {
         TimelineId id = timeline.id();
         if (timeline.spans().isEmpty()) {
             table.add(

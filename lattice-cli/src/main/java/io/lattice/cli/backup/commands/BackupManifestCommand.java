@@ -1,8 +1,8 @@
 package io.lattice.cli.backup.commands;
 
-import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.Selection;
+import io.lattice.cli.terminal.OutputFormat;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;

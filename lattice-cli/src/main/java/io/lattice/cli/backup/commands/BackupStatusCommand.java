@@ -1,9 +1,9 @@
 package io.lattice.cli.backup.commands;
 
-import io.lattice.cli.terminal.OutputFormat;
 import com.google.protobuf.util.JsonFormat;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.ClusterCommand;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.Table;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.TenantBackup;
@@ -43,12 +43,14 @@ final class BackupStatusCommand extends ClusterCommand {
         }
         List<String> problems = problems(status);
         if (spec().commandLine().getParseResult().matchedOptionValue("--json", false)) {
-// This spelling was released with camel-case names.
-OutputFormat.of(spec()).printJson(JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
-} else {
-print(status, out -> printTable(status, out));
-}
-for (TenantBackup tenant : status.getTenantsList()) {
+            // This spelling was released with camel-case names.
+            OutputFormat.of(spec())
+                    .printJson(
+                            JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(status));
+        } else {
+            print(status, out -> printTable(status, out));
+        }
+        for (TenantBackup tenant : status.getTenantsList()) {
             if (TimeMarks.isFuture(tenant.getChangedSecond(), status.getSecond())) {
                 err().printf(
                                 "lattice: warning: tenant %s: a leader's clock said %s. Until then, newer points can be restored only by revision%n",

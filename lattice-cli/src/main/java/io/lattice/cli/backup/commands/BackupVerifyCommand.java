@@ -1,13 +1,13 @@
 package io.lattice.cli.backup.commands;
 
-import io.lattice.cli.terminal.OutputFormat;
-import io.lattice.proto.console.BackupContents;
 import com.google.common.collect.Lists;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.Prefetch;
 import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.backup.restore.Verification;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.ProgressBar;
+import io.lattice.proto.console.BackupContents;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.backup.objects.Task;
@@ -39,7 +39,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     private static final int LISTED_TENANTS_MAX = 16;
 
     private final Map<String, String> environment;
-private final BackupContents.Builder result = BackupContents.newBuilder();
+    private final BackupContents.Builder result = BackupContents.newBuilder();
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -57,7 +57,7 @@ private final BackupContents.Builder result = BackupContents.newBuilder();
 
     @Override
     public Integer call() throws IOException {
-        
+
         try (Archive archive = source.open(environment)) {
             List<String> present = archive.tenants(tenant);
             List<String> lost =
@@ -65,8 +65,10 @@ private final BackupContents.Builder result = BackupContents.newBuilder();
                             ? TimelineRoster.lostTenants(archive.store(), present)
                             : List.of();
             if (!lost.isEmpty()) {
-                report(TimelineRoster.describe(lost) + ". If a folder was deleted on purpose, delete its notes there too");
-}
+                report(
+                        TimelineRoster.describe(lost)
+                                + ". If a folder was deleted on purpose, delete its notes there too");
+            }
             for (List<String> names : Lists.partition(present, LISTED_TENANTS_MAX)) {
                 List<Timeline> timelines = new ArrayList<>();
                 for (TenantArchive saved : Task.map(names, archive::tenant)) {
@@ -85,23 +87,25 @@ private final BackupContents.Builder result = BackupContents.newBuilder();
             }
         }
         OutputFormat.of(spec).printJson(result.setIntact(result.getProblemsCount() == 0));
-return result.getIntact() ? ExitCode.OK : ExitCode.SOFTWARE;
-}
+        return result.getIntact() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
 
-private void report(String problem) {
-result.addProblems(problem);
-spec.commandLine().getErr().println("lattice: " + problem);
-}
+    private void report(String problem) {
+        result.addProblems(problem);
+        spec.commandLine().getErr().println("lattice: " + problem);
+    }
 
-private void verify(Archive archive, Prefetch objects, Timeline timeline) throws IOException {
+    private void verify(Archive archive, Prefetch objects, Timeline timeline) throws IOException {
         PrintWriter err = spec.commandLine().getErr();
         Verification found;
         try (ProgressBar progress = new ProgressBar(err)) {
             found = Verification.of(archive.store(), objects, timeline, progress);
         }
         found.problems().forEach(this::report);
-        result.addTimelines(BackupListCommand.describe(timeline, found.locked().isEmpty() ? found.spans() : List.of()));
-if (!found.locked().isEmpty()) {
+        result.addTimelines(
+                BackupListCommand.describe(
+                        timeline, found.locked().isEmpty() ? found.spans() : List.of()));
+        if (!found.locked().isEmpty()) {
             found.locked().forEach(this::report);
             spec.commandLine()
                     .getOut()
@@ -122,6 +126,5 @@ if (!found.locked().isEmpty()) {
                                 : String.join(
                                         " and ",
                                         found.spans().stream().map(Object::toString).toList()));
-        
     }
 }

@@ -11,17 +11,19 @@ final class EncryptionCommands {
     private EncryptionCommands() {}
 
     /// Returns `lattice keyring`.
-static CommandLine keyring(Map<String, String> environment) {
-return withRotation(new CommandLine(new Keyrings()).addSubcommand(new KeyringAddCommand()), environment);
-}
+    static CommandLine keyring(Map<String, String> environment) {
+        return withRotation(
+                new CommandLine(new Keyrings()).addSubcommand(new KeyringAddCommand()),
+                environment);
+    }
 
-/// Returns `lattice encryption`.
-static CommandLine encryption(Map<String, String> environment) {
-return withRotation(new CommandLine(new Encryption()), environment);
-}
+    /// Returns `lattice encryption`.
+    static CommandLine encryption(Map<String, String> environment) {
+        return withRotation(new CommandLine(new Encryption()), environment);
+    }
 
-private static CommandLine withRotation(CommandLine parent, Map<String, String> environment) {
-return parent.addSubcommand(new EncryptionStatusCommand(environment))
+    private static CommandLine withRotation(CommandLine parent, Map<String, String> environment) {
+        return parent.addSubcommand(new EncryptionStatusCommand(environment))
                 .addSubcommand(new EncryptionUseCommand())
                 .addSubcommand(new EncryptionRetireCommand(environment));
     }

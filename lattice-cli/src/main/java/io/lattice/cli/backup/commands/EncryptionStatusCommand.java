@@ -1,10 +1,10 @@
 package io.lattice.cli.backup.commands;
 
-import io.lattice.proto.console.EncryptionKeys;
-import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.ProgressBar;
 import io.lattice.cli.terminal.Table;
+import io.lattice.proto.console.EncryptionKeys;
 import io.lattice.server.backup.keyring.Keyring;
 import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.config.BackupConfig;
@@ -53,7 +53,6 @@ final class EncryptionStatusCommand implements Callable<Integer> {
                 ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
             uses = KeyUses.scan(stored, progress);
         }
-        
 
         List<String> problems = new ArrayList<>(uses.unreadable());
         for (String id : uses.keyIds()) {
@@ -62,37 +61,54 @@ final class EncryptionStatusCommand implements Callable<Integer> {
             }
         }
         EncryptionKeys keys = describe(keyring, uses).addAllProblems(problems).build();
-OutputFormat.of(spec).print(keys, () -> table(keys).print(spec.commandLine().getOut()));
-problems.forEach(problem -> spec.commandLine().getErr().println("lattice: " + problem));
+        OutputFormat.of(spec).print(keys, () -> table(keys).print(spec.commandLine().getOut()));
+        problems.forEach(problem -> spec.commandLine().getErr().println("lattice: " + problem));
         return problems.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
-    private EncryptionKeys.Builder describe(@Nullable Keyring keyring, KeyUses uses) throws IOException {
+    private EncryptionKeys.Builder describe(@Nullable Keyring keyring, KeyUses uses)
+            throws IOException {
         BackupConfig configured = source.configured(environment);
         Duration retention = configured == null ? null : configured.retention();
         Set<String> ids = new LinkedHashSet<>(keyring == null ? List.of() : keyring.ids());
         ids.addAll(uses.keyIds());
         EncryptionKeys.Builder keys = EncryptionKeys.newBuilder();
-for (String id : ids) {
-EncryptionKeys.Key.Builder key = keys.addKeysBuilder().setId(id.equals(KeyUses.PLAIN) ? "none" : id).setState(state(keyring, id));
-for (KeyUses.Use use : uses.of(id)) {
-key.addUsesBuilder().setTimeline(use.timeline().id().toString()).setObjects(use.objects().size()).setBytes(use.timeline().bytes(use.objects())).setNewestSecond(use.objects().getLast().second()).setNeededUntil(use.until(retention));
-}
-}
-return keys;
-}
+        for (String id : ids) {
+            EncryptionKeys.Key.Builder key =
+                    keys.addKeysBuilder()
+                            .setId(id.equals(KeyUses.PLAIN) ? "none" : id)
+                            .setState(state(keyring, id));
+            for (KeyUses.Use use : uses.of(id)) {
+                key.addUsesBuilder()
+                        .setTimeline(use.timeline().id().toString())
+                        .setObjects(use.objects().size())
+                        .setBytes(use.timeline().bytes(use.objects()))
+                        .setNewestSecond(use.objects().getLast().second())
+                        .setNeededUntil(use.until(retention));
+            }
+        }
+        return keys;
+    }
 
-private static Table table(EncryptionKeys keys) {
-Table table = new Table("KEY", "STATE", "TIMELINE", "OBJECTS", "SIZE", "NEWEST", "NEEDED UNTIL");
-for (EncryptionKeys.Key key : keys.getKeysList()) {
-if (key.getUsesCount() == 0) {
-table.add(key.getId(), key.getState(), "-", 0, "-", "-", "-");
-}
-for (EncryptionKeys.Use use : key.getUsesList()) {
-table.add(key.getId(), key.getState(), use.getTimeline(), use.getObjects(), Table.bytes(use.getBytes()), Moments.format(use.getNewestSecond()), use.getNeededUntil());
-}
-}
-return table;
+    private static Table table(EncryptionKeys keys) {
+        Table table =
+                new Table("KEY", "STATE", "TIMELINE", "OBJECTS", "SIZE", "NEWEST", "NEEDED UNTIL");
+        for (EncryptionKeys.Key key : keys.getKeysList()) {
+            if (key.getUsesCount() == 0) {
+                table.add(key.getId(), key.getState(), "-", 0, "-", "-", "-");
+            }
+            for (EncryptionKeys.Use use : key.getUsesList()) {
+                table.add(
+                        key.getId(),
+                        key.getState(),
+                        use.getTimeline(),
+                        use.getObjects(),
+                        Table.bytes(use.getBytes()),
+                        Moments.format(use.getNewestSecond()),
+                        use.getNeededUntil());
+            }
+        }
+        return table;
     }
 
     private static String state(@Nullable Keyring keyring, String id) {

@@ -1,7 +1,5 @@
 package io.lattice.cli.backup.commands;
 
-import io.lattice.cli.terminal.OutputFormat;
-import io.lattice.proto.console.UndoReport;
 import io.lattice.cli.backup.restore.Selection;
 import io.lattice.cli.backup.undo.Deletions;
 import io.lattice.cli.backup.undo.Goal;
@@ -12,7 +10,9 @@ import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.ClusterConnection;
 import io.lattice.cli.terminal.Confirmation;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.ProgressBar;
+import io.lattice.proto.console.UndoReport;
 import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
@@ -122,7 +122,8 @@ final class UndoCommand implements Callable<Integer> {
         try (EtcdClient cluster = new EtcdClient(connection.address(environment, tenant))) {
             if (goal == null) {
                 Deletions found = deletions(cluster);
-OutputFormat.of(spec).print(found.summary(), () -> found.print(spec.commandLine().getOut()));
+                OutputFormat.of(spec)
+                        .print(found.summary(), () -> found.print(spec.commandLine().getOut()));
                 return ExitCode.OK;
             }
             return undo(cluster, goal);
@@ -166,21 +167,21 @@ OutputFormat.of(spec).print(found.summary(), () -> found.print(spec.commandLine(
         PrintWriter out = spec.commandLine().getOut();
         try (Plan plan = plan(cluster, goal)) {
             if (dryRun) {
-plan.list(out);
-}
-UndoReport.Builder report = UndoReport.newBuilder().setPlan(plan.summarize(out));
-if (dryRun) {
-OutputFormat.of(spec).printJson(report);
-return ExitCode.OK;
-}
-if (plan.writes() > 0) {
-confirmation.requireAtTerminal("Write %d key(s)?".formatted(plan.writes()));
-}
-try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
+                plan.list(out);
+            }
+            UndoReport.Builder report = UndoReport.newBuilder().setPlan(plan.summarize(out));
+            if (dryRun) {
+                OutputFormat.of(spec).printJson(report);
+                return ExitCode.OK;
+            }
+            if (plan.writes() > 0) {
+                confirmation.requireAtTerminal("Write %d key(s)?".formatted(plan.writes()));
+            }
+            try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
                 plan.write(progress);
             }
             OutputFormat.of(spec).printJson(report.setResult(plan.result()));
-return plan.report(out) ? ExitCode.OK : SOME_KEYS_LEFT;
+            return plan.report(out) ? ExitCode.OK : SOME_KEYS_LEFT;
         }
     }
 

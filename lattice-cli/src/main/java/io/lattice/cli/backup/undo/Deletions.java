@@ -1,12 +1,12 @@
 package io.lattice.cli.backup.undo;
 
-import io.lattice.proto.console.LargestDeletions;
 import com.google.protobuf.ByteString;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.KeyText;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.proto.admin.DescribeHistoryResponse;
+import io.lattice.proto.console.LargestDeletions;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
@@ -135,14 +135,25 @@ public final class Deletions {
     }
 
     /// Returns the deletions, newest first.
-public LargestDeletions summary() {
-endRevision();
-LargestDeletions.Builder summary = LargestDeletions.newBuilder().setTenant(tenant).setFirstRevision(first).setLastRevision(last).setRemark(Objects.requireNonNullElse(remark, ""));
-largest.stream().sorted(Comparator.comparingLong(Deletion::revision).reversed()).forEach(one -> summary.addDeletionsBuilder().setRevision(one.revision()).setKeys(one.keys()).setFirstKey(one.firstKey()));
-return summary.build();
-}
+    public LargestDeletions summary() {
+        endRevision();
+        LargestDeletions.Builder summary =
+                LargestDeletions.newBuilder()
+                        .setTenant(tenant)
+                        .setFirstRevision(first)
+                        .setLastRevision(last)
+                        .setRemark(Objects.requireNonNullElse(remark, ""));
+        largest.stream()
+                .sorted(Comparator.comparingLong(Deletion::revision).reversed())
+                .forEach(one ->
+                        summary.addDeletionsBuilder()
+                                .setRevision(one.revision())
+                                .setKeys(one.keys())
+                                .setFirstKey(one.firstKey()));
+        return summary.build();
+    }
 
-/// Prints the [#summary].
+    /// Prints the [#summary].
     public void print(PrintWriter out) {
         endRevision();
         out.println(
@@ -155,7 +166,10 @@ return summary.build();
         if (!largest.isEmpty()) {
             out.printf("%12s %10s  %s%n", "REVISION", "KEYS", "FIRST KEY");
         }
-        summary().getDeletionsList().forEach(one -> out.printf(
+        summary()
+                .getDeletionsList()
+                .forEach(one ->
+                        out.printf(
                                 "%12d %10d  %s%n",
                                 one.getRevision(), one.getKeys(), KeyText.of(one.getFirstKey())));
         if (remark != null) {

@@ -110,7 +110,7 @@ public final class Plan implements AutoCloseable {
     }
 
     /// Prints and returns the [#summary].
-public UndoPlanView summarize(PrintWriter out) throws IOException, InterruptedException {
+    public UndoPlanView summarize(PrintWriter out) throws IOException, InterruptedException {
         UndoPlanView summary = summary();
         out.println("lattice: " + title);
         for (UndoPlanView.Part part : summary.getPartsList()) {
@@ -130,7 +130,7 @@ public UndoPlanView summarize(PrintWriter out) throws IOException, InterruptedEx
         if (!summary.getWarning().isEmpty()) {
             out.println("lattice: warning: " + summary.getWarning());
         }
-return summary;
+        return summary;
     }
 
     /// Writes the plan. That is not atomic.

@@ -240,9 +240,9 @@ public final class Undo {
                     "plan to %s for %s of tenant %s, from %s"
                             .formatted(describe(goal, revision), prefix.describe(), tenant, source);
             if (prefix.text().isEmpty() && !(goal instanceof Goal.Reverse)) {
-title += ". There is no prefix, so this covers every key";
-}
-String option =
+                title += ". There is no prefix, so this covers every key";
+            }
+            String option =
                     (goal instanceof Goal.Reverse ? "--revision " : "--to-revision ") + revision;
             String warning = later == null ? null : later.warning();
             return new Plan(cluster, title, option, warning, steps, recreations, workDirectory);

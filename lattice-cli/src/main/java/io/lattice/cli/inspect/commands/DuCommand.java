@@ -91,7 +91,10 @@ final class DuCommand extends InspectCommand {
 
     private void print(SpaceView view, PrintWriter out) {
         int columns = columns();
-        Table table = new Table("KEYS", "LIVE", "HISTORY", "CHANGES", "PREFIX").numbers(0, 3).labelledBy(4);
+        Table table =
+                new Table("KEYS", "LIVE", "HISTORY", "CHANGES", "PREFIX")
+                        .numbers(0, 3)
+                        .labelledBy(4);
         view.getPrefixesList()
                 .forEach(row ->
                         add(

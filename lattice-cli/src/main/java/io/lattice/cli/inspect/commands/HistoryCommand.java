@@ -1,5 +1,6 @@
 package io.lattice.cli.inspect.commands;
 
+import io.lattice.cli.terminal.OutputFormat;
 import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
 import io.lattice.cli.client.ClusterAddress;
@@ -8,7 +9,6 @@ import io.lattice.cli.inspect.KeyReads;
 import io.lattice.cli.inspect.KeyVersions;
 import io.lattice.cli.inspect.RecentChanges;
 import io.lattice.cli.inspect.RevisionTimes;
-import io.lattice.gateway.wire.JsonText;
 import io.lattice.proto.console.ChangesQuery;
 import io.lattice.proto.console.ChangesView;
 import io.lattice.proto.console.VersionsQuery;
@@ -137,7 +137,8 @@ final class HistoryCommand extends InspectCommand {
         }
         if (prefix != null && !prefix.matches("(?i)|true|false")) {
             throw misused(
-                    "found the key %s and the prefix %s; allowed one of them".formatted(key, prefix));
+                    "found the key %s and the prefix %s; allowed one of them"
+                            .formatted(key, prefix));
         }
         return key;
     }
@@ -158,7 +159,8 @@ final class HistoryCommand extends InspectCommand {
         if (only != null) {
             if (!only.matches("created|updated|deleted")) {
                 throw misused(
-                        "--only: found \"%s\"; allowed created, updated or deleted".formatted(only));
+                        "--only: found \"%s\"; allowed created, updated or deleted"
+                                .formatted(only));
             }
             filter.setKind(ChangedKey.Kind.valueOf(only.toUpperCase(Locale.ROOT)));
         }

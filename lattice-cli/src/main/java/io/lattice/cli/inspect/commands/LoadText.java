@@ -28,9 +28,11 @@ final class LoadText {
                                         ? "no node"
                                         : String.join(", ", view.getNodesList())));
         if (total.getRefusedPerSecond() > 0) {
-lines.add("A rate quota refuses %s calls/s. They count as errors.".formatted(rate(total.getRefusedPerSecond())));
-}
-view.getMissingList().forEach(missing -> lines.add("Not included: " + missing));
+            lines.add(
+                    "A rate quota refuses %s calls/s. They count as errors."
+                            .formatted(rate(total.getRefusedPerSecond())));
+        }
+        view.getMissingList().forEach(missing -> lines.add("Not included: " + missing));
         lines.replaceAll(line -> TextWidth.shortened(VisibleText.line(line), columns));
         lines.add("");
         Table table =

@@ -44,11 +44,11 @@ final class StatusCommand extends InspectCommand {
         }
         print(view, out -> print(view, out));
         return hasProblem(view) ? ExitCode.SOFTWARE : ExitCode.OK;
-}
+    }
 
-private static boolean hasProblem(ClusterView view) {
-return view.getFindingsList().stream().anyMatch(Finding::getProblem);
-}
+    private static boolean hasProblem(ClusterView view) {
+        return view.getFindingsList().stream().anyMatch(Finding::getProblem);
+    }
 
     private void print(ClusterView view, PrintWriter out) {
         if (!hasProblem(view)) {
@@ -78,7 +78,17 @@ return view.getFindingsList().stream().anyMatch(Finding::getProblem);
 
     private static Table nodes(ClusterView view) {
         Table table =
-                new Table("NODE", "STATE", "ROLES", "LAG", "DISK FREE", "VERSION", "ENDPOINT", "RTT MS").numbers(3, 4).numbers(7, 7);
+                new Table(
+                                "NODE",
+                                "STATE",
+                                "ROLES",
+                                "LAG",
+                                "DISK FREE",
+                                "VERSION",
+                                "ENDPOINT",
+                                "RTT MS")
+                        .numbers(3, 4)
+                        .numbers(7, 7);
         for (NodeView node : view.getNodesList()) {
             table.add(
                     node.getName(),
@@ -91,7 +101,11 @@ return view.getFindingsList().stream().anyMatch(Finding::getProblem);
                     Table.count(node.getLagEntries()),
                     node.getDiskBytes() == 0 ? "-" : Table.bytes(node.getFreeBytes()),
                     orDash(node.getVersion()),
-                    orDash(node.getEndpoint()), node.hasRoundTripMicros() ? String.format(Locale.ROOT, "%.1f", (double) node.getRoundTripMicros() / 1e3) : "-");
+                    orDash(node.getEndpoint()),
+                    node.hasRoundTripMicros()
+                            ? String.format(
+                                    Locale.ROOT, "%.1f", (double) node.getRoundTripMicros() / 1e3)
+                            : "-");
         }
         return table;
     }

@@ -65,9 +65,9 @@ final class TopCommand extends InspectCommand {
         requireWithin("--seconds", measured, 1, SECONDS_MAX);
         requireWithin("--limit", limit, 1, ROWS_MAX);
         try (EtcdClient cluster = new EtcdClient(address())) {
-cluster.requireOneCluster();
-}
-try (Nodes nodes = new Nodes(address())) {
+            cluster.requireOneCluster();
+        }
+        try (Nodes nodes = new Nodes(address())) {
             LoadSampler sampler = new LoadSampler(nodes);
             LoadSampler.Sample first = sampler.sample(SAMPLE_WAIT);
             if (first.responses().isEmpty()) {

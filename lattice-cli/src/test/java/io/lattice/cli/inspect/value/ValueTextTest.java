@@ -93,7 +93,8 @@ final class ValueTextTest {
             assertThat(view.getFormat()).isEqualTo(VersionView.Format.HIDDEN);
             assertThat(view.toString()).doesNotContain("hunter2");
         }
-        assertThat(view("key", secret, true).getText()).contains("password: aHVudGVyMg== # hunter2");
+        assertThat(view("key", secret, true).getText())
+                .contains("password: aHVudGVyMg== # hunter2");
     }
 
     @Test

@@ -1,15 +1,14 @@
 package io.lattice.server.backup.objects;
 
-import java.util.TreeMap;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +40,7 @@ record S3Credentials(String origin, AwsCredentialsProvider source)
 
     private static final Pattern QUOTED = Pattern.compile("^([\"'])(.*)\\1$");
 
-/// Thrown when the source has no credentials. Its message is complete.
+    /// Thrown when the source has no credentials. Its message is complete.
     static final class UnavailableException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -51,16 +50,16 @@ record S3Credentials(String origin, AwsCredentialsProvider source)
     }
 
     /// Returns why a credentials file is unusable, or null if it has keys.
-static @Nullable String problemOf(Path file, @Nullable String profile) {
-try {
-var _ = fromFile(file, profile);
-return null;
-} catch (RuntimeException e) {
-return S3Failures.reason(e);
-}
-}
+    static @Nullable String problemOf(Path file, @Nullable String profile) {
+        try {
+            var _ = fromFile(file, profile);
+            return null;
+        } catch (RuntimeException e) {
+            return S3Failures.reason(e);
+        }
+    }
 
-/// Returns the first source that is configured.
+    /// Returns the first source that is configured.
     static S3Credentials select(S3Options options, SdkSettings settings) throws IOException {
         Path file = options.credentials();
         if (file != null) {
@@ -118,8 +117,10 @@ return S3Failures.reason(e);
             throw new UnavailableException("there is no section [%s]".formatted(name), null);
         }
         Map<String, String> properties = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-profile.properties().forEach((key, value) -> properties.put(key, QUOTED.matcher(value).replaceFirst("$2")));
-return keys(properties::get);
+        profile.properties()
+                .forEach((key, value) ->
+                        properties.put(key, QUOTED.matcher(value).replaceFirst("$2")));
+        return keys(properties::get);
     }
 
     private static Map<String, Profile> profiles(Path file) {

@@ -1,9 +1,9 @@
 package io.lattice.server.backup.objects;
 
-import java.util.Map;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// How to reach an S3 bucket.
@@ -61,9 +61,10 @@ public record S3Options(
         }
     }
 
-
-/// Returns why the credentials file is unusable, or null if it has keys or if there is none.
-public @Nullable String credentialsProblem(Map<String, String> environment) {
-return credentials == null ? null : S3Credentials.problemOf(credentials, environment.get("AWS_PROFILE"));
-}
+    /// Returns why the credentials file is unusable, or null if it has keys or if there is none.
+    public @Nullable String credentialsProblem(Map<String, String> environment) {
+        return credentials == null
+                ? null
+                : S3Credentials.problemOf(credentials, environment.get("AWS_PROFILE"));
+    }
 }
