@@ -14,6 +14,7 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.inspect.KeyVersion;
 import io.lattice.proto.mvccpb.KeyValue;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Says what writing a value would do to a key as it is now. All reads are linearizable.
@@ -42,7 +43,9 @@ final class EditPreviews {
             return preview.clearUnchanged().setHidden(true).build();
         }
         if (current != null) {
-            return preview.addAllDiff(ValueText.diff(current.getValue(), value, false)).build();
+            // The editor shows managedFields, so the user may have changed them.
+            List<String> diff = ValueText.diff(current.getValue(), value, edit.hasValue());
+            return preview.addAllDiff(diff).build();
         }
         VersionsQuery shown = VersionsQuery.newBuilder().setKey(key).setReveal(true).build();
         KeyVersion created =

@@ -162,6 +162,8 @@ class ConsoleTest {
             visit("Load", "Busiest first", "On n1, n2, n3");
             browser.click(".choices a", "Prefix");
             browser.see("/services/api/", "lattice top --by prefix");
+            browser.click("th a", "Out/s");
+            browser.click("th[aria-sort]", "Out/s");
             visit("Leases", "/locks/billing", "holds it", "waits behind 1", "694d9a1f2c7b3e01");
             visit("Watchers", "/services/*", "n3");
             visit("Tenants", "default", "up to revision", "quorum");

@@ -23,14 +23,14 @@ function add(scan, page) {
   scan.keys += number(page.read_keys);
   scan.bytes += number(page.read_bytes);
   scan.hidden += number(page.hidden_keys);
-  scan.first ??= page;
+  scan.covered = { total: page.total, revisions: { ...scan.covered?.revisions, ...page.revisions } };
   scan.next = page.next;
   scan.done = !page.next;
 }
 
 /** Says what a search has covered, and what not. */
 function Coverage({ scan, scope, onReveal }) {
-  const { revisions, total } = scan.first;
+  const { revisions, total } = scan.covered;
   return html`
     <footer class="coverage">
       <span>
@@ -73,10 +73,10 @@ export function Matches({ root, at, text, scope, loads, selected, onSelect }) {
   }));
   const rows = data && !scan.done ? [...matches, more] : matches;
   return html`
-    <${PossiblyStale} revisions=${scan.first?.revisions} brief />
-    ${rows.length > 0 && html`<${Rows} label="Matching keys" rows=${rows} selected=${selected} onSelect=${onSelect} />`}
+    <${PossiblyStale} revisions=${scan.covered?.revisions} brief />
+    ${rows.length > 0 && html`<${Rows} label="Matching keys" wrap rows=${rows} selected=${selected} onSelect=${onSelect} />`}
     ${scan.done && rows.length === 0 && html`<${Empty} title="No match">${!scope && "No key has this text in its name. You can also search values and deleted keys."}<//>`}
     ${!data && !error && html`<${Loading}>Searching…<//>`}
     <${Failure} error=${error} retry=${reload} />
-    ${scan.first && html`<${Coverage} scan=${scan} scope=${scope} onReveal=${() => setReveal(true)} />`}`;
+    ${scan.covered && html`<${Coverage} scan=${scan} scope=${scope} onReveal=${() => setReveal(true)} />`}`;
 }

@@ -39,7 +39,7 @@ function targetOf(event, rows, index) {
 }
 
 /** A row with an `action`, such as loading more rows, runs it instead of being selected. */
-export function Rows({ label, rows, selected, onSelect, onToggle }) {
+export function Rows({ label, rows, wrap, selected, onSelect, onToggle }) {
   const [focused, setFocused] = useState(null);
   const stop = rows.find(({ id }) => id === focused) ?? rows.find(({ name }) => name === selected) ?? rows[0];
   const activate = (row, element) => {
@@ -69,7 +69,7 @@ export function Rows({ label, rows, selected, onSelect, onToggle }) {
     event.preventDefault();
   };
   return html`
-    <div class="rows" role="tree" aria-label=${label}>
+    <div class="rows ${wrap ? "wrap" : ""}" role="tree" aria-label=${label}>
       ${rows.map(
         (row, index) => html`
           <div
