@@ -66,6 +66,8 @@ function App() {
   const status = useLoad((signal) => call("status", {}, { signal }), [], 3000);
   const page = PAGES.find(({ name }) => name === route.page) ?? PAGES[0];
   const writable = Boolean(session.data?.writable);
+  // The session lacks the names if no node responded at its start.
+  const names = { cluster: status.data?.cluster, tenant: status.data?.tenant };
   document.title = `${page.title} · Lattice`;
   return html`
     <button type="button" class="skip" onClick=${() => main.current.focus()}>Skip to the content</button>
@@ -96,7 +98,7 @@ function App() {
     <main ref=${main} tabindex="-1">
       <${Loaded} result=${session}>
         ${() => html`
-          <${Session.Provider} value=${session.data}>
+          <${Session.Provider} value=${{ ...names, ...session.data }}>
             <${page.View} params=${route.params} status=${status} writable=${writable} theme=${theme} />
           <//>`}
       <//>

@@ -24,7 +24,9 @@ function useEdit({ onChanged, onClose }) {
       }
       setProblem({ outcome });
       const now = await call("versions", { key: toWire(name) });
-      setProblem({ outcome, read: true, latest: now.versions?.[0] });
+      if (!now.revisions.possibly_stale) {
+        setProblem({ outcome, read: true, latest: now.versions?.[0] });
+      }
       onChanged(name);
     });
   return { ...action, problem, send };
