@@ -86,7 +86,7 @@ class ConsoleTasksTest {
 
     private static void confirm(String button) {
         browser.click("dialog button", button);
-        browser.awaitGone("Tenant default");
+        browser.awaitGone("At 127.0.0.1");
     }
 
     private static void delete(String key) {

@@ -45,7 +45,8 @@ function joined(tokens, original) {
     if (added === 0 || at < first) {
       return original.gaps[at];
     }
-    return at > last + 1 ? original.gaps[at - added] : (usual.get(tokens[at - 1]) ?? "");
+    const kept = at > last + 1 || (at > last && "]},:".includes(tokens[at]));
+    return kept ? original.gaps[at - added] : (usual.get(tokens[at - 1]) ?? "");
   };
   return tokens.map((token, at) => gap(at) + token).join("") + original.gaps.at(-1);
 }

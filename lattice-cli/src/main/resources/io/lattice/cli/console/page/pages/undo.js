@@ -45,7 +45,7 @@ export function UndoDialog({ revision, prefix, filtered, onClose }) {
   const [result, setResult] = useState(null);
   const content = (data) => html`
     <p>This is the ${data.title}. ${data.writes ? html`It will <b>${effectOf(data)}</b>. Watchers see that as new changes.` : "It would change nothing."}</p>
-    ${filtered && html`<${Notice} tone="warn">The undo also covers the keys of this revision that your filters hide.<//>`}
+    ${filtered && html`<${Notice} tone="warn">The undo ignores the chosen kind of change and the excluded prefixes.<//>`}
     ${data.parts?.map((part) => html`<${Part} part=${part} />`)}
     <p>
       <button type="button" disabled=${action.busy} onClick=${() => setLeased(!leased)}>
