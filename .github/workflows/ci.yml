@@ -37,6 +37,10 @@ jobs:
         with:
           go-version-file: scripts/tools/go.mod
           cache-dependency-path: scripts/tools/go.sum
+      # Some linters and the S3 servers come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - name: Run the linters and all tests
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
