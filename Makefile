@@ -1,6 +1,6 @@
 # Thin calls: what they do is in scripts/ and in the poms. Each prints what it is doing.
 
-.PHONY: help quickstart demo-backup build build-release test test-faults robustness kubernetes fuzz lint outdated bench clean
+.PHONY: help quickstart demo-backup build build-release build-arm64 test test-faults robustness kubernetes fuzz lint outdated bench clean
 .DEFAULT_GOAL := help
 
 help: ## show this help
@@ -19,6 +19,9 @@ build: ## compile everything with all static analysis, and package the jars
 build-release: ## dist/lattice and dist/lattice-VERSION-linux-ARCH.tar.gz
 	@scripts/dist
 
+build-arm64: ## the packages for ARM64 in dist/arm64, built on an x86_64 machine with Debian
+	@scripts/dist --arm64
+
 test: ## run the short tests and one failover (without root, it names the tests that it leaves out)
 	@scripts/test
 
@@ -34,7 +37,7 @@ kubernetes: ## a real kube-apiserver on three nodes, which are killed one by one
 fuzz: ## any bytes for all that reads bytes from outside (ARGS="--for 10m json config")
 	@scripts/fuzz $(ARGS)
 
-lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, Biome, the launcher, systemd unit, Dockerfile, Helm chart
+lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, Biome, the launcher, systemd unit, Dockerfile, Helm chart, actionlint
 	@scripts/install-lint-needs
 	@echo "==> checking the format"
 	@scripts/mvn -q spotless:check
@@ -52,6 +55,8 @@ lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, Biome, the l
 	@scripts/lint-packaging
 	@echo "==> checking the Helm chart"
 	@scripts/lint-chart
+	@echo "==> checking the workflows and the steps of a release"
+	@scripts/lint-release
 	@echo "lint: no complaints"
 
 outdated: ## name the libraries, Go modules and the JDK that have newer releases
