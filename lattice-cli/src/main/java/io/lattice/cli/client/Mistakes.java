@@ -77,7 +77,7 @@ final class Mistakes {
     }
 
     private static Stream<Throwable> causes(Status status) {
-        return Stream.ofNullable(status.getCause())
-                .flatMap(cause -> Throwables.getCausalChain(cause).stream());
+        Throwable cause = status.getCause();
+        return cause == null ? Stream.empty() : Throwables.getCausalChain(cause).stream();
     }
 }

@@ -1,6 +1,5 @@
 package io.lattice.cli.inspect.commands;
 
-import io.lattice.cli.terminal.OutputFormat;
 import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
 import io.lattice.cli.client.ClusterAddress;
@@ -9,6 +8,7 @@ import io.lattice.cli.inspect.KeyReads;
 import io.lattice.cli.inspect.KeyVersions;
 import io.lattice.cli.inspect.RecentChanges;
 import io.lattice.cli.inspect.RevisionTimes;
+import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.proto.console.ChangesQuery;
 import io.lattice.proto.console.ChangesView;
 import io.lattice.proto.console.VersionsQuery;
