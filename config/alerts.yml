@@ -277,11 +277,11 @@ groups:
           runbook_url: docs/troubleshooting.md#latticecertificateexpires
 
       - alert: LatticeDiskSpaceLow
-        expr: lattice_disk_free_bytes < 0.1 * lattice_disk_size_bytes
+        expr: lattice_disk_free_bytes < clamp_min(0.1 * lattice_disk_size_bytes, 16 * 1024 * 1024)
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "The disk of paths.{{ $labels.directory }} on {{ $labels.instance }} is 90% full"
+          summary: "The disk of paths.{{ $labels.directory }} on {{ $labels.instance }} is nearly full"
           description: "A node stops when its disk is full."
           runbook_url: docs/troubleshooting.md#latticediskspacelow

@@ -30,6 +30,10 @@ listeners.grpc.insecure = true
 {{- if and .Values.backupClaimName (not ((.Values.config).backup).to) }}
 backup.to = "/mnt/backup/{{ include "lattice.name" . }}"
 {{- end }}
+{{- $to := ((.Values.config).backup).to | default "/mnt/backup" | toString }}
+{{- if or (hasPrefix "/var/tmp" $to) (and .Values.backupClaimName (not (regexMatch "^(s3://|/mnt/backup(/|$))" $to))) }}
+{{- fail (printf "config.backup.to: found %q; allowed a bucket, or a folder in /mnt/backup with backupClaimName" $to) }}
+{{- end }}
 {{- include "lattice.keys" (list "" .Values.config) }}
 {{- end -}}
 

@@ -30,7 +30,7 @@ var signs = map[string]string{
 	"starvation":    `Node VICTIM is sick: its process is paused`,
 	"relapses":      slowOne + "|" + badLink,
 	"clock":         `clock of node VICTIM`,
-	"exchange":      `no report from VICTIM`,
+	"exchange":      silence,
 	"upgrade":       `different builds`,
 	"backup-outage": `The backup of tenant \S+ fails`,
 }

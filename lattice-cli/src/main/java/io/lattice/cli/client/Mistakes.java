@@ -65,6 +65,10 @@ final class Mistakes {
                 && !String.valueOf(status.getDescription()).startsWith("etcdserver: ")) {
             return "no response in time; run `lattice status`, or raise --command-timeout";
         }
+        if (Refusal.PERMISSION_DENIED.text().equals(status.getDescription())) {
+            return status.getDescription()
+                    + "; use a user that has the role root, or a permission for these keys";
+        }
         return lasting(status);
     }
 

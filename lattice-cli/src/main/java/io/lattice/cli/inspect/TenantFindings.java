@@ -117,8 +117,9 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                     backup.getDecision().isEmpty()
                             ? advice
                             : "The cause is that %s.".formatted(backup.getDecision()));
-        } else if (backup.getLagSeconds()
-                > backup.getIntervalSeconds() + BACKUP_DELAY_SECONDS_MAX) {
+        } else if (backup.getState() != TenantBackup.State.NO_BASE
+                && backup.getLagSeconds()
+                        > backup.getIntervalSeconds() + BACKUP_DELAY_SECONDS_MAX) {
             findings.problem(
                     "LatticeBackupLags",
                     "The backup of tenant %s is %s behind."

@@ -20,7 +20,10 @@ import java.util.TreeSet;
 /// Judges what the nodes measure about themselves: disks, certificates, failures and settings.
 record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, FindingList findings) {
     private static final long STALLED_FSYNC_MS = 2_000;
-    private static final double FREE_DISK_SHARE_MIN = 0.1;
+
+    /// Two segments of the log. It matters only on a tiny file system.
+    private static final long FREE_BYTES_MIN = 16 << 20;
+
     private static final double OPEN_FILES_SHARE_MAX = 0.8;
 
     /// An outage that is this near may begin before anybody looks again.
@@ -90,7 +93,8 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
 
     private void checkDisk(String node, DiskReport disk) {
         String advice = "Free some space. A node stops when its disk is full.";
-        if (disk.getFreeBytes() < FREE_DISK_SHARE_MIN * (double) disk.getBytes()) {
+        if (disk.getBytes() > 0
+                && disk.getFreeBytes() < Math.max(FREE_BYTES_MIN, disk.getBytes() / 10)) {
             findings.warning(
                     "LatticeDiskSpaceLow",
                     "Node %s has only %s of free disk space for paths.%s."

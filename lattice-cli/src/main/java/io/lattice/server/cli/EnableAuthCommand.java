@@ -7,7 +7,7 @@ import io.lattice.proto.etcdserverpb.AuthEnableRequest;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthUserAddRequest;
-import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
+import io.lattice.proto.etcdserverpb.AuthUserDeleteRequest;
 import io.lattice.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Turn on authentication, and give the user root the password in ETCDCTL_PASSWORD.",
-            "If authentication is on already, it changes nothing."
+            "An existing user root is replaced. If authentication is on already, it changes nothing."
         })
 final class EnableAuthCommand implements Callable<Integer> {
     private static final String ROOT = "root";
@@ -72,19 +72,13 @@ final class EnableAuthCommand implements Callable<Integer> {
         long began = System.nanoTime();
         while (true) {
             try {
-                if (!send(cluster, auth -> auth.authStatus(AuthStatusRequest.getDefaultInstance()))
-                        .getEnabled()) {
+                if (!isEnabled(cluster)) {
                     enable(cluster, password);
                 }
                 return;
             } catch (EtcdException e) {
-                // Only a cluster with authentication refuses a caller in these ways.
-                if (e.is(Refusal.USER_EMPTY)
-                        || e.is(Refusal.USER_NOT_FOUND)
-                        || e.is(Refusal.PERMISSION_DENIED)) {
-                    return;
-                }
-                if (!e.isTransient() || System.nanoTime() - began >= PATIENCE_NANOS) {
+                // Another member may take the same steps, so any of them may be refused once.
+                if (System.nanoTime() - began >= PATIENCE_NANOS) {
                     throw e;
                 }
             }
@@ -93,21 +87,40 @@ final class EnableAuthCommand implements Callable<Integer> {
         }
     }
 
-    private static void enable(EtcdClient cluster, String password) throws EtcdException {
+    private static boolean isEnabled(EtcdClient cluster) throws EtcdException {
         try {
-            AuthUserAddRequest user =
-                    AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(password).build();
+            return send(cluster, auth -> auth.authStatus(AuthStatusRequest.getDefaultInstance()))
+                    .getEnabled();
+        } catch (EtcdException e) {
+            // Only a cluster with authentication refuses a caller in these ways.
+            if (e.is(Refusal.USER_EMPTY)
+                    || e.is(Refusal.USER_NOT_FOUND)
+                    || e.is(Refusal.PERMISSION_DENIED)) {
+                return true;
+            }
+            throw e;
+        }
+    }
+
+    private static void enable(EtcdClient cluster, String password) throws EtcdException {
+        AuthUserAddRequest user =
+                AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(password).build();
+        try {
             var _ = send(cluster, auth -> auth.userAdd(user));
         } catch (EtcdException e) {
             if (!e.is(Refusal.USER_EXISTS)) {
                 throw e;
             }
-            AuthUserChangePasswordRequest change =
-                    AuthUserChangePasswordRequest.newBuilder()
-                            .setName(ROOT)
-                            .setPassword(password)
-                            .build();
-            var _ = send(cluster, auth -> auth.userChangePassword(change));
+            // A user that was added without a password can never be given one.
+            var _ =
+                    send(
+                            cluster,
+                            auth ->
+                                    auth.userDelete(
+                                            AuthUserDeleteRequest.newBuilder()
+                                                    .setName(ROOT)
+                                                    .build()));
+            var _ = send(cluster, auth -> auth.userAdd(user));
         }
         AuthUserGrantRoleRequest grant =
                 AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build();

@@ -151,7 +151,7 @@ class ManagedClusterTest {
     void enablesAuthenticationOnceAndThenKeepsThePassword() throws IOException {
         start(0, 1);
         await(0, "put", "kept", "value");
-        await(0, "user", "add", "root:left-over");
+        await(0, "user", "add", "root", "--no-password");
 
         client("first", "enable-auth").orThrow();
         client("second", "enable-auth").orThrow();

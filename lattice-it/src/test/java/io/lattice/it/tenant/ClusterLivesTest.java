@@ -188,7 +188,9 @@ class ClusterLivesTest {
         nodes.awaitReady(0);
         awaitLog(grown, 0, "keeps that copy");
 
-        assertThat(grown.lattice("backup", "now").err())
+        List<String> throughFirst = new ArrayList<>(Tools.lattice());
+        throughFirst.addAll(List.of("backup", "now", "--endpoints=" + nodes.clientUrl(0)));
+        assertThat(Command.run(GrownCluster.LIMIT, throughFirst).err())
                 .containsPattern("_catalog.* are not backed up");
         assertThat(grown.lattice("catalog", "rebuild", "--keep", "--yes").orThrow().out())
                 .contains("/clustor/v1/tenants/later");

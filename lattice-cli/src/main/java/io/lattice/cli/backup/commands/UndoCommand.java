@@ -130,7 +130,7 @@ final class UndoCommand implements Callable<Integer> {
         } catch (EtcdException e) {
             if (e.is(Refusal.PERMISSION_DENIED)) {
                 throw new IOException(
-                        e.getMessage() + "; give a --prefix that this user may read and write", e);
+                        e.reason() + "; give a --prefix that this user may read and write", e);
             }
             throw e;
         }

@@ -158,7 +158,7 @@ final class KubernetesDecoder {
         if (raw.isEmpty()) {
             return YamlNode.NULL;
         }
-        JsonDocument json = raw.isValidUtf8() ? JsonDocument.parse(raw.toStringUtf8()) : null;
+        JsonLayout json = raw.isValidUtf8() ? JsonLayout.parse(raw.toStringUtf8()) : null;
         YamlNode node = json == null ? null : json.toYaml();
         return node == null ? text(raw) : node;
     }

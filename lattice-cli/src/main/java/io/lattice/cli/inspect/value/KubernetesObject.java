@@ -39,7 +39,7 @@ record KubernetesObject(String type, YamlNode.Mapping fields) {
 
     /// Returns the object in a JSON value, or null if there is none. The API server gives each
     /// object a UID, which tells it from a manifest that somebody else has stored.
-    static @Nullable KubernetesObject ofJson(JsonDocument json) {
+    static @Nullable KubernetesObject ofJson(JsonLayout json) {
         if (!json.type().isEmpty()
                 && json.toYaml() instanceof YamlNode.Mapping fields
                 && fields.entries().get("metadata") instanceof YamlNode.Mapping(var metadata)

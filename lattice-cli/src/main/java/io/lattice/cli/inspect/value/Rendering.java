@@ -27,7 +27,7 @@ record Rendering(
                     VersionView.Format.BINARY, "", dump, value.size() <= HEX_BYTES_MAX, false);
         }
         String text = value.toStringUtf8();
-        JsonDocument json = JsonDocument.parse(text);
+        JsonLayout json = JsonLayout.parse(text);
         if (json == null) {
             return ofText(VersionView.Format.TEXT, "", text, false);
         }

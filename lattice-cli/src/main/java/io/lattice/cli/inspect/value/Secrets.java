@@ -32,7 +32,7 @@ public final class Secrets {
         if (PRIVATE_KEY_MARKS.stream().anyMatch(text::contains)) {
             return true;
         }
-        JsonDocument json = JsonDocument.parse(text);
+        JsonLayout json = JsonLayout.parse(text);
         return json != null && json.type().equals("v1 Secret");
     }
 }

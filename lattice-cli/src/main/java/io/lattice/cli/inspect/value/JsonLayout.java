@@ -19,11 +19,11 @@ import org.slf4j.LoggerFactory;
 /// A value that is a JSON object or array.
 ///
 /// @param strings the fields of the outermost object whose values are strings
-record JsonDocument(String source, Map<String, String> strings) {
-    private static final Logger LOG = LoggerFactory.getLogger(JsonDocument.class);
+record JsonLayout(String source, Map<String, String> strings) {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonLayout.class);
 
     /// Returns the document in a text, or null if there is none.
-    static @Nullable JsonDocument parse(String text) {
+    static @Nullable JsonLayout parse(String text) {
         String start = CharMatcher.anyOf("\ufeff \t\r\n").trimLeadingFrom(text);
         if (!start.startsWith("{") && !start.startsWith("[")) {
             return null;
@@ -35,7 +35,7 @@ record JsonDocument(String source, Map<String, String> strings) {
             } else {
                 reader.skipValue();
             }
-            return reader.peek() == JsonToken.END_DOCUMENT ? new JsonDocument(text, strings) : null;
+            return reader.peek() == JsonToken.END_DOCUMENT ? new JsonLayout(text, strings) : null;
         } catch (IOException e) {
             LOG.trace("a value is not JSON", e);
             return null;
