@@ -151,6 +151,21 @@ final class ClusterSurveyTest {
     }
 
     @Test
+    void aBackupThatWaitsForItsFirstBaseDoesNotLag() {
+        ClusterView restored =
+                view(report ->
+                        report.getTenantsBuilder(0)
+                                .getBackupBuilder()
+                                .setState(TenantBackup.State.NO_BASE)
+                                .setLagSeconds(9_000));
+
+        assertThat(restored.getFindingsList())
+                .map(Finding::getAlert)
+                .contains("LatticeBackupNotRestorable")
+                .doesNotContain("LatticeBackupLags");
+    }
+
+    @Test
     void linksClocksAndForecastsAreJudged() {
         assertWarning(
                 report ->
@@ -219,14 +234,6 @@ final class ClusterSurveyTest {
                                 .setState(TenantBackup.State.ARRIVING)
                                 .setStalledSeconds(600),
                 "tenant copy has made no progress for 10m");
-        assertWarning(
-                report ->
-                        report.addTenantsBuilder()
-                                .setName("restored")
-                                .getBackupBuilder()
-                                .setState(TenantBackup.State.NO_BASE)
-                                .setLagSeconds(9_000),
-                "until its backup has a base");
         assertWarning(report -> report.setVersion("2"), "different versions");
         assertWarning(report -> report.setManifestRefused(true), "has refused");
     }
