@@ -152,12 +152,11 @@ public final class GroupHandlers {
         HashRequest keys = request.getKeys();
         try (ReadView view = group.store().view()) {
             OptionalInt hash =
-                    DataHash.of(
+                    DataHash.ofCopy(
                             view,
                             keys.getKeyspace(),
                             keys.getRevision(),
                             new DataPart.Keys(keys.getFirstKey(), keys.getEndKey()),
-                            false,
                             HASHED_KEYS_MAX,
                             HASHED_BYTES_MAX);
             return HashReply.newBuilder()

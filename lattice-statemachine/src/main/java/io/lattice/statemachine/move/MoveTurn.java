@@ -133,11 +133,15 @@ public final class MoveTurn {
         return target;
     }
 
-    private Residence copy(ResidenceStep.Copy part) throws IOException, InterruptedException {
-        Move move = store.keyspaces().get(keyspace).residence().getMove();
+    private void requireTurn(Keyspace source) {
+        Move move = source.residence().getMove();
         if (!move.getRunning() || move.getEpoch() != epoch || move.getTurn() != turn) {
             throw new RefusalException(Refusal.STALE_STEP);
         }
+    }
+
+    private Residence copy(ResidenceStep.Copy part) throws IOException, InterruptedException {
+        requireTurn(store.keyspaces().get(keyspace));
         Duration timeout =
                 frozenNanos == null
                         ? STEP_TIMEOUT
@@ -237,6 +241,8 @@ public final class MoveTurn {
         while (rest instanceof DataPart.Keys) {
             DataHash.Hashed own;
             try (ReadView view = store.view()) {
+                // Only the hold of a running turn keeps the history at this revision.
+                requireTurn(view.keyspaces().get(keyspace));
                 own =
                         DataHash.beginning(
                                 view,

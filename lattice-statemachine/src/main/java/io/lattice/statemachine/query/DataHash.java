@@ -7,6 +7,7 @@ import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.RecordCodec;
+import io.lattice.statemachine.storage.DamagedStoreException;
 import io.lattice.statemachine.storage.KeyCodec;
 import java.util.OptionalInt;
 import java.util.zip.CRC32C;
@@ -70,6 +71,24 @@ public final class DataHash {
             long bytesMax) {
         Hashed hashed = beginning(view, keyspace, revision, part, exact, recordsMax, bytesMax);
         return hashed.part().equals(part) ? OptionalInt.of(hashed.hash()) : OptionalInt.empty();
+    }
+
+    /// Hashes some keys of a keyspace that is moving in, like [#of]. Also returns empty if the copy lacks
+    /// that history. A superseded mover may ask after the copy was erased, compacted or begun anew.
+    public static OptionalInt ofCopy(
+            ReadView view,
+            int keyspace,
+            long revision,
+            DataPart.Keys keys,
+            int recordsMax,
+            long bytesMax) {
+        try {
+            return of(view, keyspace, revision, keys, false, recordsMax, bytesMax);
+        } catch (DamagedStoreException lacking) {
+            // The mover then finds that its turn is over, or fails the move because the copy
+            // differs.
+            return OptionalInt.empty();
+        }
     }
 
     /// Hashes the longest prefix of a part that fits the limits. The prefix has at least one

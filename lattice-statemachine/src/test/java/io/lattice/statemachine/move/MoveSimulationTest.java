@@ -60,7 +60,8 @@ class MoveSimulationTest {
     private record Late(int group, ResidenceStep step) {}
 
     static LongStream seeds() {
-        return Seeds.ofModel(12);
+        // With the last seed, a superseded mover compares a copy that has lost the revision.
+        return LongStream.concat(Seeds.ofModel(12), LongStream.of(220405414));
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -137,8 +137,7 @@ final class Sites implements AutoCloseable {
                     @Override
                     public int hashAtTarget(DataPart.Keys keys, long revision) {
                         try (ReadView view = Sites.this.store(target).store().view()) {
-                            return DataHash.of(
-                                            view, KEYSPACE, revision, keys, false, 50_000, 64 << 20)
+                            return DataHash.ofCopy(view, KEYSPACE, revision, keys, 50_000, 64 << 20)
                                     .orElse(0);
                         }
                     }
