@@ -161,7 +161,21 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         Reply<HashKVResponse> reply = new Reply<>(observer);
         int keyspace = Tenant.current().keyspace();
         Runnable hash = () -> reply.guard(() -> reply.ok(hashKv(keyspace, request.getRevision())));
-        reply.guard(() -> scans.of(keyspace).execute(hash));
+        Runnable start = () -> reply.guard(() -> scans.of(keyspace).execute(hash));
+        reply.guard(() -> {
+            if (hasApplied(keyspace, request.getRevision())) {
+                start.run();
+            } else {
+                // The client may know the revision from a response that this node has relayed.
+                gate.awaitRead(true, false, start, reply::fail);
+            }
+        });
+    }
+
+    private boolean hasApplied(int keyspace, long revision) {
+        try (ReadView view = group.store().view()) {
+            return revision <= view.revision(keyspace);
+        }
     }
 
     /// Hashes the tenant's keys. Aborts if the store is about to be replaced, because the

@@ -14,9 +14,12 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NamespaceNetwork;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
+import io.lattice.proto.etcdserverpb.HashKVRequest;
+import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
@@ -98,6 +101,10 @@ class SickNodeTest {
         int sick = (leader + 1) % 3;
 
         assertClientsOutlast(sick, leader, () -> network.cut(sick, leader));
+
+        long relayed = get(sick, "own").getHeader().getRevision();
+        assertThat(hashKv(sick, 0).getHeader().getRevision()).isLessThan(relayed);
+        assertThatThrownBy(() -> hashKv(sick, relayed)).hasMessageContaining("DEADLINE_EXCEEDED");
 
         network.cutFromPeers(sick);
         awaitLog(sick, "no longer counts as sick");
@@ -240,6 +247,12 @@ class SickNodeTest {
 
     private RangeResponse get(int node, String key) {
         return cluster.client(node).kv(10).range(serializable(key));
+    }
+
+    private HashKVResponse hashKv(int node, long revision) {
+        return MaintenanceGrpc.newBlockingStub(cluster.client(node).channel())
+                .withDeadlineAfter(Duration.ofSeconds(4))
+                .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
     }
 
     private static RangeRequest serializable(String key) {
