@@ -18,13 +18,17 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.openqa.selenium.Keys;
 
 /// Chromium edits, restores, searches and filters in the console. The screenshots go to `target/screenshots`.
 @Tag("faults")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleTasksTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -231,7 +235,9 @@ class ConsoleTasksTest {
         shoot("values");
     }
 
+    /// It runs last, because its values can use up the time in which the console looks for changes.
     @Test
+    @Order(Integer.MAX_VALUE)
     void aSearchInValuesPausesAtItsBound() {
         for (int i = 10; i < 100; i++) {
             data.put("/large/" + i, "x".repeat(i < 20 ? 1 : 1_000_000));
