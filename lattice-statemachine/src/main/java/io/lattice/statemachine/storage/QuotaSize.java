@@ -23,7 +23,8 @@ public record QuotaSize(long bytes, long inUseBytes) {
     public static QuotaSize of(RocksStore store) {
         // Ids are unsigned, and the highest one is never assigned.
         byte[] end = KeyCodec.keyspaceStart(-1);
-        return reported(store, counted(store, KeyCodec.keyspaceStart(0), end, true));
+        return reported(
+                store, counted(store, KeyCodec.keyspaceStart(0), end, store.unflushed().of(null)));
     }
 
     /// Returns the size to report for one keyspace.
@@ -44,15 +45,17 @@ public record QuotaSize(long bytes, long inUseBytes) {
     /// @param memory whether to include data that is still in memtables, where it is not compressed
     ///     and its size is only roughly known
     public static long counted(RocksStore store, int keyspace, boolean memory) {
+        long[] unflushed =
+                memory ? store.unflushed().of(keyspace) : new long[Family.values().length];
         return counted(
-                store, KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace), memory);
+                store, KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace), unflushed);
     }
 
-    private static long counted(RocksStore store, byte[] lower, byte[] upper, boolean memory) {
+    private static long counted(RocksStore store, byte[] lower, byte[] upper, long[] unflushed) {
         long original = 0;
         long all = 0;
         for (Family family : Family.values()) {
-            long bytes = store.rangeBytes(family, lower, upper, memory);
+            long bytes = store.tableBytes(family, lower, upper) + unflushed[family.slot()];
             all += bytes;
             original +=
                     switch (family) {

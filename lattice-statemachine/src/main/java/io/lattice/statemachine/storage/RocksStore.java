@@ -42,10 +42,6 @@ import org.rocksdb.WriteOptions;
 public final class RocksStore implements StoreReader, AutoCloseable {
     private static final long CLOSE_WAIT_MS = 30_000;
 
-    /// The bytes by which an entry in a memtable exceeds a short entry in a table, where key
-    /// prefixes are shared and the zeros of sequence numbers and headers are compressed.
-    private static final int MEMTABLE_EXCESS_BYTES = 32;
-
     private final Path directory;
     private final Schema schema;
     private final RocksDB database;
@@ -55,6 +51,11 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     private final int[] familyIds = new int[Family.values().length];
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
     private final ReadOptions liveOptions = new ReadOptions();
+    private final UnflushedBytes unflushed =
+            new UnflushedBytes(
+                    () -> property(Family.META, "rocksdb.num-entries-active-mem-table"),
+                    () -> property(Family.META, "rocksdb.num-immutable-mem-table") > 0);
+
     private final Object snapshotLock = new Object();
     private int openSnapshots;
 
@@ -142,6 +143,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     public void write(WriteBuffer buffer) {
         try (WriteBatch batch = new WriteBatch(buffer.toRepresentation())) {
             database.write(writeOptions, batch);
+            unflushed.add(buffer);
         } catch (RocksDBException e) {
             throw failed("write to", e);
         }
@@ -306,11 +308,14 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     /// Returns RocksDB's estimate of the number of keys in a family, without reading them.
     /// Overwritten keys count repeatedly until they are compacted.
     public long estimatedKeys(Family family) {
+        return property(family, "rocksdb.estimate-num-keys");
+    }
+
+    private long property(Family family, String name) {
         lifecycle.readLock().lock();
         try {
             requireOpen();
-            return database.getLongProperty(
-                    familyHandles[family.slot()], "rocksdb.estimate-num-keys");
+            return database.getLongProperty(familyHandles[family.slot()], name);
         } catch (RocksDBException e) {
             throw failed("read the size of", e);
         } finally {
@@ -318,26 +323,20 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// Estimates the size in bytes of a family's keys in `[lower, upper)`. The estimate for table
-    /// files is accurate to a block. The estimate for memtables uses the average size of all their
-    /// entries, including those outside the range.
-    ///
-    /// @param memory whether to include the memtables
-    long rangeBytes(Family family, byte[] lower, byte[] upper, boolean memory) {
+    UnflushedBytes unflushed() {
+        return unflushed;
+    }
+
+    /// Returns the size of a family's keys in `[lower, upper)` in the table files, accurate to a block.
+    long tableBytes(Family family, byte[] lower, byte[] upper) {
         lifecycle.readLock().lock();
         try (Slice from = new Slice(lower);
                 Slice to = new Slice(upper)) {
             requireOpen();
             ColumnFamilyHandle handle = familyHandles[family.slot()];
             Range range = new Range(from, to);
-            long files =
-                    database.getApproximateSizes(
-                                    handle, List.of(range), SizeApproximationFlag.INCLUDE_FILES)[0];
-            if (!memory) {
-                return files;
-            }
-            RocksDB.CountAndSize recent = database.getApproximateMemTableStats(handle, range);
-            return files + Math.max(0, recent.size - recent.count * MEMTABLE_EXCESS_BYTES);
+            return database.getApproximateSizes(
+                            handle, List.of(range), SizeApproximationFlag.INCLUDE_FILES)[0];
         } finally {
             lifecycle.readLock().unlock();
         }
@@ -380,20 +379,8 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    private long total(String property) {
-        long total = 0;
-        lifecycle.readLock().lock();
-        try {
-            requireOpen();
-            for (ColumnFamilyHandle handle : familyHandles) {
-                total += database.getLongProperty(handle, property);
-            }
-        } catch (RocksDBException e) {
-            throw failed("read the size of", e);
-        } finally {
-            lifecycle.readLock().unlock();
-        }
-        return total;
+    private long total(String name) {
+        return Stream.of(Family.values()).mapToLong(family -> property(family, name)).sum();
     }
 
     private void requireOpen() {

@@ -21,11 +21,21 @@ public final class WriteBuffer {
     private static final int VARINT_BYTES = 5;
     private static final int SHRINK_ABOVE_BYTES = 4 << 20;
     private static final int INITIAL_BYTES = 64 << 10;
+    private static final int INITIAL_WRITES = 256;
+    private static final int FIELDS = 3;
 
     private final int[] familyIds;
     private byte[] bytes = new byte[INITIAL_BYTES];
     private int length = HEADER_BYTES;
     private int count;
+
+    /// The family's slot, the keyspace and the size of each write.
+    private int[] writes = new int[INITIAL_WRITES * FIELDS];
+
+    /// Receives a write, with the size of its key and value.
+    interface Visitor {
+        void visit(int slot, int keyspace, int bytes);
+    }
 
     WriteBuffer(int[] familyIds) {
         this.familyIds = familyIds;
@@ -33,8 +43,7 @@ public final class WriteBuffer {
 
     /// Sets a key.
     public void put(Family family, byte[] key, byte[] value) {
-        reserve(key.length + value.length);
-        appendTagAndKey(TAG_PUT, family, key);
+        begin(TAG_PUT, family, key, value.length);
         appendVarint(value.length);
         System.arraycopy(value, 0, bytes, length, value.length);
         length += value.length;
@@ -42,8 +51,7 @@ public final class WriteBuffer {
 
     /// Sets a key to a value given in two parts.
     public void put(Family family, byte[] key, byte[] head, byte[] tail) {
-        reserve(key.length + head.length + tail.length);
-        appendTagAndKey(TAG_PUT, family, key);
+        begin(TAG_PUT, family, key, head.length + tail.length);
         appendVarint(head.length + tail.length);
         System.arraycopy(head, 0, bytes, length, head.length);
         length += head.length;
@@ -53,14 +61,12 @@ public final class WriteBuffer {
 
     /// Removes a key; nothing happens if it isn't there.
     public void delete(Family family, byte[] key) {
-        reserve(key.length);
-        appendTagAndKey(TAG_DELETE, family, key);
+        begin(TAG_DELETE, family, key, 0);
     }
 
     /// Removes the keys in `[lower, upper)`, including those that this batch has set so far.
     public void deleteRange(Family family, byte[] lower, byte[] upper) {
-        reserve(lower.length + upper.length);
-        appendTagAndKey(TAG_DELETE_RANGE, family, lower);
+        begin(TAG_DELETE_RANGE, family, lower, upper.length);
         appendVarint(upper.length);
         System.arraycopy(upper, 0, bytes, length, upper.length);
         length += upper.length;
@@ -69,6 +75,20 @@ public final class WriteBuffer {
     /// Returns the number of writes collected.
     public int count() {
         return count;
+    }
+
+    int count(Family family) {
+        int found = 0;
+        for (int at = 0; at < count * FIELDS; at += FIELDS) {
+            found += writes[at] == family.slot() ? 1 : 0;
+        }
+        return found;
+    }
+
+    void forEach(Visitor visitor) {
+        for (int at = 0; at < count * FIELDS; at += FIELDS) {
+            visitor.visit(writes[at], writes[at + 1], writes[at + 2]);
+        }
     }
 
     /// Returns the current length of the batch, for a later rollback with [#truncate(int, int)].
@@ -92,6 +112,7 @@ public final class WriteBuffer {
         count = 0;
         if (bytes.length > SHRINK_ABOVE_BYTES) {
             bytes = new byte[INITIAL_BYTES];
+            writes = new int[INITIAL_WRITES * FIELDS];
         }
     }
 
@@ -102,7 +123,16 @@ public final class WriteBuffer {
         return Arrays.copyOf(bytes, length);
     }
 
-    private void appendTagAndKey(byte tag, Family family, byte[] key) {
+    /// Appends a write up to its value, and makes room for that.
+    private void begin(byte tag, Family family, byte[] key, int valueBytes) {
+        reserve(key.length + valueBytes);
+        int at = count * FIELDS;
+        if (at == writes.length) {
+            writes = Arrays.copyOf(writes, 2 * at);
+        }
+        writes[at] = family.slot();
+        writes[at + 1] = KeyCodec.getInt(key, 0);
+        writes[at + 2] = key.length + valueBytes;
         bytes[length++] = tag;
         appendVarint(familyIds[family.slot()]);
         appendVarint(key.length);

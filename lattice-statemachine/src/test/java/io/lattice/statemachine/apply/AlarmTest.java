@@ -146,6 +146,37 @@ class AlarmTest {
         }
     }
 
+    @Test
+    void unflushedValuesCountOnceAndOnlyForTheirOwnKeyspace() {
+        try (StoreDriver driver = StoreDriver.create(root)) {
+            Random random = new Random(1);
+            byte[] value = new byte[1_000_000];
+            for (long round = 1; round <= 3; round++) {
+                for (int i = 0; i < 100; i++) {
+                    driver.apply(command(put("k" + i, "1")));
+                }
+                random.nextBytes(value);
+                driver.apply(
+                        Command.newBuilder()
+                                .setKeyspace(OTHER_KEYSPACE)
+                                .setPut(
+                                        PutRequest.newBuilder()
+                                                .setKey(Requests.key("k"))
+                                                .setValue(ByteString.copyFrom(value)))
+                                .build());
+                long written = round * value.length;
+
+                assertThat(driver.store().keyspaceBytes(OTHER_KEYSPACE, true))
+                        .isBetween(written, written + 100_000);
+                assertThat(driver.store().keyspaceBytes(StoreDriver.KEYSPACE, true))
+                        .isBetween(1L, 100_000L);
+                driver.store().flush();
+                assertThat(driver.store().keyspaceBytes(OTHER_KEYSPACE, true))
+                        .isEqualTo(driver.store().keyspaceBytes(OTHER_KEYSPACE, false));
+            }
+        }
+    }
+
     private static Outcome refused(Refusal refusal) {
         return new Outcome.Refused(refusal);
     }
