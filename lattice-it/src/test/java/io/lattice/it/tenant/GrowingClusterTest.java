@@ -267,16 +267,19 @@ class GrowingClusterTest {
                             "backup",
                             "restore",
                             "--from=" + backup,
-                            "--group=g" + (node + 1),
+                            node == 0 ? "--group=g1,g2" : "--group=g2",
                             "--data-dir=" + cluster.node(node).directory().resolve("data")));
             Command.run(GrownCluster.LIMIT, restore).orThrow();
         }
+        Path spare = cluster.node(0).directory().resolve("data/restored-g2.group");
+        assertThat(spare).exists();
         cluster.startAll();
 
         grown.await("acme is served", () -> grown.get(0, "acme", "k").equals("v"));
         grown.await(
                 "the saved empty tenant is served", () -> grown.get(0, "unused", "k").isEmpty());
         assertThat(grown.put(0, "unused", "k", "v")).isEqualTo(2);
+        grown.await("the node outside g2 deletes its copy", () -> !Files.exists(spare));
         cluster.close();
     }
 }

@@ -87,6 +87,7 @@ final class ClusterAccess implements AutoCloseable {
     private final ClusterCatalog catalog;
     private final AdminParts parts;
     private final @Nullable StaleCopies staleCopies;
+    private final SpareRestores spareRestores;
     private final Thread balancing =
             Thread.ofVirtual().name("lattice-balance").unstarted(this::balance);
 
@@ -144,6 +145,8 @@ final class ClusterAccess implements AutoCloseable {
                         seenNames);
         this.staleCopies =
                 followed instanceof OwnCatalog own ? new StaleCopies(dataDir, own, client) : null;
+        this.spareRestores =
+                new SpareRestores(cluster.nodeId(), dataDir, manifests.source(), client);
         this.parts = createAdminParts(erasures);
         this.revocations = new RememberedRevocations(manifests.source(), tenants, parts.access());
         this.introductions =
@@ -323,6 +326,7 @@ final class ClusterAccess implements AutoCloseable {
             staleCopies.start();
         }
         lifeKeeper.start();
+        spareRestores.start();
         seen.startSaving();
         seenNames.startSaving();
         if (!config.grpc().insecure()) {
@@ -398,6 +402,7 @@ final class ClusterAccess implements AutoCloseable {
             staleCopies.close();
         }
         lifeKeeper.close();
+        spareRestores.close();
         exchange.close();
         introductions.close();
         revocations.close();

@@ -15,7 +15,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -59,6 +61,12 @@ public final class RestoredState {
     /// Returns a handle for a state that has just been made, and whose group has no folder yet.
     public static RestoredState waitingIn(Path dataDirectory) {
         return new RestoredState(dataDirectory, dataDirectory.resolve(FOLDER));
+    }
+
+    /// Returns a handle for the restored state of an additional group that this node does not host.
+    public static RestoredState waitingIn(Path dataDirectory, String group) {
+        String folder = folderOfGroup(group);
+        return new RestoredState(dataDirectory, folder, dataDirectory.resolve(folder));
     }
 
     /// Returns a handle for the state of an additional Raft group. `--force-new-cluster` names such
@@ -244,6 +252,18 @@ public final class RestoredState {
     /// Returns the directory of the waiting state's store.
     public Path database() {
         return waiting.resolve(DATABASE);
+    }
+
+    /// Returns the revision of each keyspace in the waiting state.
+    public Map<Integer, Long> revisions() {
+        try (RocksStore store = RocksStore.openReadOnly(database(), StoreOptions.defaults())) {
+            Map<Integer, Long> revisions = new HashMap<>();
+            StoreMetadata.load(store)
+                    .keyspaces()
+                    .all()
+                    .forEach(keyspace -> revisions.put(keyspace.id(), keyspace.revision()));
+            return revisions;
+        }
     }
 
     private Optional<String> read(String name) throws IOException {
