@@ -51,6 +51,10 @@ template:
           - name: REPLICAS
             valueFrom: {configMapKeyRef: {name: {{ include "lattice.name" $ | quote }}, key: replicas, optional: {{ $rendered }}}}
           {{- end }}
+          {{- if and .early $rendered (not (or $.Chart.IsRoot $.Values.name $.Values.fullnameOverride $.Values.nameOverride)) }}
+          - name: CHART_NAMESAKE_CONFIG
+            valueFrom: {configMapKeyRef: {name: {{ quote $.Release.Name }}, key: lattice.toml, optional: true}}
+          {{- end }}
           - name: LATTICE_JAVA_OPTS
             value: {{ include "lattice.dnsOptions" $ }} -XX:TieredStopAtLevel=1
         resources: {{ toJson $.Values.resize.resources }}

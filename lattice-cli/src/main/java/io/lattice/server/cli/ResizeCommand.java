@@ -38,6 +38,9 @@ import picocli.CommandLine.TypeConversionException;
 final class ResizeCommand implements Callable<Integer> {
     private static final int TIMEOUT_SECONDS_MAX = 86_400;
 
+    /// The chart sets this variable if it would replace a dependency by an empty one of another name.
+    private static final String NAMESAKE = "CHART_NAMESAKE_CONFIG";
+
     private final Map<String, String> environment;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -130,6 +133,10 @@ final class ResizeCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         Integer former = formerSize;
         if (former != null && former == 0) {
+            if (environment.containsKey(NAMESAKE)) {
+                throw new IOException(
+                        "found a Lattice with the release's bare name, as an earlier chart has named it; set the value `name` to that name to keep it, or to another one for a second cluster");
+            }
             // Before the first installation, the certificates and the password may not exist
             // either.
             out.println("no member runs yet");
