@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Checks that the endpoints of a command belong to one cluster. Otherwise their order would decide
 /// which cluster the command changes.
@@ -24,11 +26,17 @@ final class EndpointComparison {
     private EndpointComparison() {}
 
     /// Returns OK, or the reason why the endpoints may not be used together.
-    static Status of(List<Endpoint> endpoints) throws InterruptedException {
-        Map<String, List<String>> lives = lives(endpoints);
-        for (int attempt = 1; attempt < ATTEMPTS && lives.size() > 1; attempt++) {
+    ///
+    /// @param deadline the end of the request that waits for the result, or null
+    static Status of(List<Endpoint> endpoints, @Nullable Deadline deadline)
+            throws InterruptedException {
+        Map<String, List<String>> lives = lives(endpoints, timeout(deadline));
+        // A shorter attempt could miss the endpoint that has differed.
+        for (int attempt = 1;
+                attempt < ATTEMPTS && lives.size() > 1 && timeout(deadline).equals(TIMEOUT);
+                attempt++) {
             Thread.sleep(PAUSE);
-            lives = lives(endpoints);
+            lives = lives(endpoints, TIMEOUT);
         }
         String clusters =
                 lives.entrySet().stream()
@@ -44,9 +52,19 @@ final class EndpointComparison {
                                 .formatted(clusters));
     }
 
-    private static Map<String, List<String>> lives(List<Endpoint> endpoints)
+    /// Leaves half of the remaining time to the request.
+    private static Duration timeout(@Nullable Deadline deadline) {
+        return deadline == null
+                ? TIMEOUT
+                : Duration.ofNanos(
+                        Math.min(
+                                TIMEOUT.toNanos(),
+                                deadline.timeRemaining(TimeUnit.NANOSECONDS) / 2));
+    }
+
+    private static Map<String, List<String>> lives(List<Endpoint> endpoints, Duration timeout)
             throws InterruptedException {
-        Deadline deadline = Blocking.deadline(TIMEOUT);
+        Deadline deadline = Blocking.deadline(timeout);
         Map<String, List<String>> lives = new LinkedHashMap<>();
         Blocking.askAll(endpoints, endpoint -> endpoint.identify(deadline))
                 .forEach((endpoint, life) ->

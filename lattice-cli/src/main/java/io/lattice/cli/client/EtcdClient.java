@@ -257,9 +257,9 @@ public final class EtcdClient implements AutoCloseable {
     }
 
     private <T> T call(Function<Channel, T> request) throws IOException, InterruptedException {
-        requireOneCluster();
-        long began = System.nanoTime();
         Deadline deadline = deadline();
+        requireOneCluster(deadline);
+        long began = System.nanoTime();
         for (int attempts = 1; ; attempts++) {
             passOverHungEndpoint(deadline);
             int tried = current;
@@ -305,13 +305,18 @@ public final class EtcdClient implements AutoCloseable {
 
     /// Checks once that the endpoints which respond belong to one cluster. Every retried call does this first.
     public void requireOneCluster() throws EtcdException, InterruptedException {
+        requireOneCluster(deadline());
+    }
+
+    private void requireOneCluster(@Nullable Deadline deadline)
+            throws EtcdException, InterruptedException {
         if (compared) {
             return;
         }
         // The first connection of a process is slow, and must not use up the time of the
         // comparison.
-        passOverHungEndpoint(deadline());
-        Status verdict = EndpointComparison.of(endpoints);
+        passOverHungEndpoint(deadline);
+        Status verdict = EndpointComparison.of(endpoints, deadline);
         if (!verdict.isOk()) {
             throw new EtcdException(String.valueOf(verdict.getDescription()), verdict, null);
         }

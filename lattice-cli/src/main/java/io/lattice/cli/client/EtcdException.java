@@ -53,6 +53,11 @@ public final class EtcdException extends IOException {
         return EtcdClient.mayPass(status);
     }
 
+    /// Returns whether the cause is a mistake in the connection's options, which no retry mends.
+    public boolean isLastingMistake() {
+        return Mistakes.lasting(status) != null;
+    }
+
     /// Returns this failure in the words for a user of one of Lattice's own commands.
     public IOException explained() {
         if (hasCode(Status.Code.UNIMPLEMENTED)) {

@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
 public final class LoadSampler {
     private static final Logger LOG = LoggerFactory.getLogger(LoadSampler.class);
 
+    /// A refresh makes every node probe its links, and a node may be down for long.
+    private static final long REFRESH_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final Nodes nodes;
     private final Lock sampling = new ReentrantLock();
 
@@ -33,6 +36,7 @@ public final class LoadSampler {
             new LinkedHashMap<>();
     private final Map<Nodes.Route, LoadResponse> previous = new HashMap<>();
     private boolean discovered;
+    private long nextRefreshNanos = System.nanoTime();
     private CompletableFuture<Void> refresh = CompletableFuture.completedFuture(null);
 
     /// What the nodes have counted since the previous sample.
@@ -96,8 +100,11 @@ public final class LoadSampler {
             }
         }
         Nodes.requireAccepted(answers);
-        if (refresh.isDone() && answers.stream().anyMatch(answer -> answer.failure() != null)) {
+        if (refresh.isDone()
+                && System.nanoTime() - nextRefreshNanos >= 0
+                && answers.stream().anyMatch(answer -> answer.failure() != null)) {
             refresh = nodes.refresh();
+            nextRefreshNanos = System.nanoTime() + REFRESH_PAUSE_NANOS;
         }
         // Two endpoints may lead to the same node.
         Map<String, LoadResponse> byNode = new TreeMap<>();

@@ -190,7 +190,7 @@ public final class Nodes implements AutoCloseable {
                 .toList();
     }
 
-    /// Asks all nodes for their reports, and finds the routes to them anew.
+    /// Asks all nodes for their reports, and finds the routes to them again.
     ///
     /// @throws EtcdException if no node reports, and one of them has refused the call
     List<Answer<NodeReport>> reports() throws IOException {
@@ -225,7 +225,7 @@ public final class Nodes implements AutoCloseable {
                 || (answer.value() != null && answer.value().getNode().equals(behind));
     }
 
-    /// Finds the routes anew in the background. The future does not fail.
+    /// Finds the routes again in the background. The future does not fail.
     CompletableFuture<Void> refresh() {
         return CompletableFuture.runAsync(
                 () -> {

@@ -78,7 +78,8 @@ final class EnableAuthCommand implements Callable<Integer> {
                 return;
             } catch (EtcdException e) {
                 // Another member may take the same steps, so any of them may be refused once.
-                if (System.nanoTime() - began >= PATIENCE_NANOS) {
+                boolean hopeless = e.isLastingMistake() && !e.is(Refusal.USER_EMPTY);
+                if (hopeless || System.nanoTime() - began >= PATIENCE_NANOS) {
                     throw e;
                 }
             }

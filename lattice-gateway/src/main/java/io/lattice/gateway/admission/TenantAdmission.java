@@ -64,6 +64,11 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     public static final Attributes.Key<Function<@Nullable String, @Nullable Tenant>> TENANT_OF =
             Attributes.Key.create("lattice-tenant-of");
 
+    /// A connection attribute that names the tenant which the client selects without [#TENANT]. It is
+    /// absent if there is none.
+    public static final Attributes.Key<String> OWN_TENANT =
+            Attributes.Key.create("lattice-own-tenant");
+
     /// A connection attribute that names the tenants whose share of the connection limit this
     /// connection counts against. It is absent where that limit is not divided: without TLS, and on
     /// a node with one tenant.
@@ -144,6 +149,10 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         Tenants now = tenants.get();
         if (now.count() > 1 && transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
             settled.set(CONNECTION_OWNER, connection.rights(now).describe());
+        }
+        Tenant own = connection.rights(now).choose(null);
+        if (own != null) {
+            settled.set(OWN_TENANT, own.name());
         }
         return settled.build();
     }

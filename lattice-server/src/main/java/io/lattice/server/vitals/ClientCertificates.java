@@ -3,7 +3,6 @@ package io.lattice.server.vitals;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
-import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import java.security.cert.X509Certificate;
 import java.util.Comparator;
@@ -62,11 +61,9 @@ final class ClientCertificates extends ServerTransportFilter {
         if (chain.isEmpty()) {
             return transport;
         }
-        Tenant tenant =
-                Objects.requireNonNull(transport.get(TenantAdmission.TENANT_OF)).apply(null);
         Seen seen =
                 new Seen(
-                        tenant == null ? "" : tenant.name(),
+                        Objects.requireNonNullElse(transport.get(TenantAdmission.OWN_TENANT), ""),
                         CertificateDates.name(chain.getFirst()),
                         chain.stream().mapToLong(CertificateDates::end).min().orElseThrow());
         return transport.toBuilder().set(USE, open(seen)).build();

@@ -66,7 +66,7 @@ final class ExcessWindow {
         return 100 * seen.getCount() > seen.getTotal();
     }
 
-    /// Takes a sample. The history begins anew if a counter has gone back, as when a group closes.
+    /// Takes a sample. The history begins again if a counter has gone back, as when a group closes.
     void observe(long second, long count, long total) {
         if (count < samples.getLast().count() || total < samples.getLast().total()) {
             samples.clear();

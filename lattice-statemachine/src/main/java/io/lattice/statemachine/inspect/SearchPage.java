@@ -12,6 +12,8 @@ import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.PassingScans;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.Set;
 
 /// Reads one page of `Search`.
 public final class SearchPage {
@@ -20,6 +22,9 @@ public final class SearchPage {
     private final ScanRevisions revisions;
     private final String wanted;
     private final SearchResponse.Builder response = SearchResponse.newBuilder();
+
+    /// One transaction can delete a key twice.
+    private final Set<ByteString> listed = new HashSet<>();
 
     private SearchPage(InspectedView page, PassingScans scans, SearchRequest request) {
         this.page = page;
@@ -63,7 +68,8 @@ public final class SearchPage {
         if (change.isDeletion()
                 && folded(change.userKey()).contains(wanted)
                 && page.keys().get(change.key(), revisions.getRead()) == null
-                && scans.lastDeletion(change.key(), revisions.getRead()) == change.revision()) {
+                && scans.lastDeletion(change.key(), revisions.getRead()) == change.revision()
+                && listed.add(change.userKey())) {
             add(
                     TreeEntry.newBuilder()
                             .setKey(change.userKey())

@@ -74,7 +74,7 @@ public final class DataHash {
     }
 
     /// Hashes some keys of a keyspace that is moving in, like [#of]. Also returns empty if the copy lacks
-    /// that history. A superseded mover may ask after the copy was erased, compacted or begun anew.
+    /// that history. A superseded mover may ask after the copy was erased, compacted or begun again.
     public static OptionalInt ofCopy(
             ReadView view,
             int keyspace,

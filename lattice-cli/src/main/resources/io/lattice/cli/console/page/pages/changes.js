@@ -16,7 +16,7 @@ const HEARTBEATS = ["/registry/leases/", "/registry/masterleases/", "/registry/p
 
 const isHeartbeat = ({ key }) => HEARTBEATS.some((prefix) => fromWire(key).startsWith(prefix));
 
-/** Puts the revisions since the previous poll on top. If there are too many of them, the list begins anew. */
+/** Puts the revisions since the previous poll on top. If there are too many of them, the list begins again. */
 async function poll(query, signal, previous) {
   const first = previous ? number(previous.revisions.read) + 1 : 0;
   const view = await call("changes", { ...query, first_revision: first }, { signal });
