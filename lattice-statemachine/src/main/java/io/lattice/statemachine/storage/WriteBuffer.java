@@ -131,7 +131,7 @@ public final class WriteBuffer {
             writes = Arrays.copyOf(writes, 2 * at);
         }
         writes[at] = family.slot();
-        writes[at + 1] = KeyCodec.getInt(key, 0);
+        writes[at + 1] = key.length < Integer.BYTES ? 0 : KeyCodec.keyspaceOf(key);
         writes[at + 2] = key.length + valueBytes;
         bytes[length++] = tag;
         appendVarint(familyIds[family.slot()]);
