@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.ClusterConnection;
@@ -59,18 +60,19 @@ final class EnableAuthCommand implements Callable<Integer> {
                     "ETCDCTL_PASSWORD: found nothing; allowed the password for the user root");
         }
 
-        try (EtcdClient cluster = new EtcdClient(connection.address(anonymous, null))) {
+        ClusterAddress address = connection.address(anonymous, null);
+        try (EtcdClient cluster = new EtcdClient(address)) {
             cluster.requireOneCluster();
-            ensureEnabled(cluster, password);
+            ensureEnabled(cluster, address.endpoints().size(), password);
         }
         spec.commandLine().getOut().println("lattice: authentication is on");
         return Main.DONE;
     }
 
-    private static void ensureEnabled(EtcdClient cluster, String password)
+    private static void ensureEnabled(EtcdClient cluster, int endpoints, String password)
             throws EtcdException, InterruptedException {
         long began = System.nanoTime();
-        while (true) {
+        for (int attempts = 1; ; attempts++) {
             try {
                 if (!isEnabled(cluster)) {
                     enable(cluster, password);
@@ -78,7 +80,8 @@ final class EnableAuthCommand implements Callable<Integer> {
                 return;
             } catch (EtcdException e) {
                 // Another member may take the same steps, so any of them may be refused once.
-                boolean hopeless = e.isLastingMistake() && !e.is(Refusal.USER_EMPTY);
+                boolean hopeless =
+                        attempts >= endpoints && e.isLastingMistake() && !e.is(Refusal.USER_EMPTY);
                 if (hopeless || System.nanoTime() - began >= PATIENCE_NANOS) {
                     throw e;
                 }

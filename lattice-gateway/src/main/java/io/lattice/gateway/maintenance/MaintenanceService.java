@@ -173,9 +173,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private boolean hasApplied(int keyspace, long revision) {
-        try (ReadView view = group.store().view()) {
-            return revision <= view.revision(keyspace);
-        }
+        return revision <= group.keyspace(keyspace).revision();
     }
 
     /// Hashes the tenant's keys. Aborts if the store is about to be replaced, because the
