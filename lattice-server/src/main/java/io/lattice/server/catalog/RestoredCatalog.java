@@ -150,26 +150,27 @@ public final class RestoredCatalog {
         puts.put(
                 CatalogKeyspace.CHANGED.toStringUtf8(),
                 CatalogHistories.changedBy(CatalogHistories.RESTORE, history).toByteString());
-        HistoryWriter writer = new HistoryWriter(database, restored.id());
-        long revision = restored.revision() + 1;
-        int sub = 0;
-        for (Map.Entry<String, ByteString> put : puts.entrySet()) {
-            KeyValue before =
-                    stored.getOrDefault(
-                            put.getKey(),
-                            KeyValue.newBuilder().setCreateRevision(revision).build());
-            writer.put(
-                    new Revision(revision, sub++),
-                    ByteString.copyFromUtf8(put.getKey()),
-                    before.getCreateRevision(),
-                    before.getVersion() + 1,
-                    0,
-                    put.getValue());
+        try (HistoryWriter writer = new HistoryWriter(database, restored.id())) {
+            long revision = restored.revision() + 1;
+            int sub = 0;
+            for (Map.Entry<String, ByteString> put : puts.entrySet()) {
+                KeyValue before =
+                        stored.getOrDefault(
+                                put.getKey(),
+                                KeyValue.newBuilder().setCreateRevision(revision).build());
+                writer.put(
+                        new Revision(revision, sub++),
+                        ByteString.copyFromUtf8(put.getKey()),
+                        before.getCreateRevision(),
+                        before.getVersion() + 1,
+                        0,
+                        put.getValue());
+            }
+            for (String key : change.deleted()) {
+                writer.delete(new Revision(revision, sub++), ByteString.copyFromUtf8(key));
+            }
+            writer.finish(restored.atRevision(revision), Revision.NEVER_COMPACTED);
         }
-        for (String key : change.deleted()) {
-            writer.delete(new Revision(revision, sub++), ByteString.copyFromUtf8(key));
-        }
-        writer.finish(restored.atRevision(revision), Revision.NEVER_COMPACTED);
         return change.toString();
     }
 }

@@ -3,6 +3,7 @@ package io.lattice.statemachine.backup;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.bbolt.BoltException;
 import io.lattice.statemachine.keyspace.Revision;
@@ -88,7 +89,12 @@ final class EtcdSchema {
     /// Parses the `KeyValue` that is stored for a change.
     static KeyValue record(byte[] key, byte[] value) throws BoltException {
         try {
-            return KeyValue.parseFrom(value);
+            // The record shares the array, which saves a copy of its value.
+            CodedInputStream in = UnsafeByteOperations.unsafeWrap(value).newCodedInput();
+            in.enableAliasing(true);
+            KeyValue record = KeyValue.parser().parseFrom(in);
+            in.checkLastTagWas(0);
+            return record;
         } catch (InvalidProtocolBufferException e) {
             Revision at = revision(key);
             throw damaged("the record of revision " + at.main() + "." + at.sub(), e);

@@ -69,9 +69,9 @@ public final class KeyspaceRestore {
     /// @throws BoltException if the snapshot is damaged
     public static Restored run(SnapshotFile file, Path directory, int keyspace, long bump)
             throws IOException {
-        try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults())) {
-            return new KeyspaceRestore(file, new HistoryWriter(store, keyspace), true, _ -> {})
-                    .run(keyspace, bump);
+        try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults());
+                HistoryWriter writer = new HistoryWriter(store, keyspace)) {
+            return new KeyspaceRestore(file, writer, true, _ -> {}).run(keyspace, bump);
         }
     }
 
@@ -81,10 +81,9 @@ public final class KeyspaceRestore {
     /// @param progress receives the size of each record that has been read
     static void ofMember(SnapshotFile file, Path directory, int keyspace, LongConsumer progress)
             throws IOException {
-        try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults())) {
-            var _ =
-                    new KeyspaceRestore(file, new HistoryWriter(store, keyspace), false, progress)
-                            .run(keyspace, 0);
+        try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults());
+                HistoryWriter writer = new HistoryWriter(store, keyspace)) {
+            var _ = new KeyspaceRestore(file, writer, false, progress).run(keyspace, 0);
         }
     }
 
@@ -94,8 +93,8 @@ public final class KeyspaceRestore {
         if (keys.isEmpty()) {
             return;
         }
-        try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults())) {
-            HistoryWriter writer = new HistoryWriter(store, keyspace);
+        try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults());
+                HistoryWriter writer = new HistoryWriter(store, keyspace)) {
             long revision = Revision.EMPTY + 1;
             int sub = 0;
             for (Map.Entry<String, ByteString> key : keys.entrySet()) {

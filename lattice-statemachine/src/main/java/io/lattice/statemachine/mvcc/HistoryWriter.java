@@ -10,8 +10,9 @@ import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreReader;
+import io.lattice.statemachine.storage.TableLoader;
 import io.lattice.statemachine.storage.WriteBuffer;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// stored as if they had been applied here. Changes that a compaction would have removed may be
 /// missing. Writing in batches bounds the memory use.
 ///
-/// One thread owns a writer. The store is not valid until [#finish] has been called.
-public final class HistoryWriter {
-    private static final int BATCH_BYTES = 4 << 20;
+/// One thread owns a writer, and closes it before the store. The store is not valid until [#finish] has
+/// been called.
+public final class HistoryWriter implements AutoCloseable {
+    private static final int BATCH_BYTES = 2 << 20;
     private static final int BATCH_KEYS = 20_000;
     private static final long GROWTH_BYTES_MIN = 32 << 20;
     private static final byte[] NOTHING = new byte[0];
@@ -30,6 +32,7 @@ public final class HistoryWriter {
     private final RocksStore store;
     private final int keyspace;
     private final WriteBuffer buffer;
+    private final TableLoader events;
 
     /// What the store held before this keyspace.
     private final StoreMetadata others;
@@ -37,7 +40,10 @@ public final class HistoryWriter {
     private final long othersBytes;
 
     /// The keys that the current batch changes. The store still holds their state before the batch.
-    private final Map<ByteString, Touched> touched = new HashMap<>();
+    private final Map<ByteString, Touched> touched = new LinkedHashMap<>();
+
+    /// The size of the current batch's events, which bounds that of the records in `touched`.
+    private long eventBytes;
 
     private boolean outOfLine;
 
@@ -72,6 +78,7 @@ public final class HistoryWriter {
         this.buffer = store.newBuffer();
         this.others = StoreMetadata.load(store);
         this.othersBytes = store.sizeBytes();
+        this.events = new TableLoader(store, Family.EVENTS);
     }
 
     /// Adds a put to the history.
@@ -87,7 +94,7 @@ public final class HistoryWriter {
             ByteString value) {
         Touched key = touch(userKey, version == 1);
         byte[] record = RecordCodec.encode(create, at, version, lease, value);
-        Events.write(buffer, at, key.key, key.live, record);
+        eventBytes += Events.load(events, buffer, at, key.key, key.live, record);
         key.live = record;
         endFullBatch();
     }
@@ -95,7 +102,7 @@ public final class HistoryWriter {
     /// Adds a deletion to the history.
     public void delete(Revision at, ByteString userKey) {
         Touched key = touch(userKey, false);
-        Events.write(buffer, at, key.key, key.live, RecordCodec.TOMBSTONE);
+        eventBytes += Events.load(events, buffer, at, key.key, key.live, RecordCodec.TOMBSTONE);
         key.live = null;
         endFullBatch();
     }
@@ -105,7 +112,7 @@ public final class HistoryWriter {
         if (known == null) {
             byte[] key = KeyCodec.current(keyspace, userKey);
             known = new Touched(key, isNew ? null : StoredKeys.latestHeader(store, key));
-            touched.put(userKey, known);
+            touched.put(RecordCodec.userKey(key), known);
         }
         return known;
     }
@@ -115,7 +122,7 @@ public final class HistoryWriter {
     }
 
     private void endFullBatch() {
-        if (buffer.length() >= BATCH_BYTES || touched.size() >= BATCH_KEYS) {
+        if (eventBytes + buffer.length() >= BATCH_BYTES || touched.size() >= BATCH_KEYS) {
             endBatch();
         }
     }
@@ -138,7 +145,8 @@ public final class HistoryWriter {
                 }
             }
         }
-        addedBytes += buffer.length();
+        addedBytes += eventBytes + buffer.length();
+        eventBytes = 0;
         store.write(buffer);
         buffer.clear();
         touched.clear();
@@ -166,8 +174,13 @@ public final class HistoryWriter {
 
     /// Writes what was added so far, and returns the store to read it from.
     public StoreReader written() {
-        endBatch();
+        publish();
         return store;
+    }
+
+    private void publish() {
+        endBatch();
+        events.publish();
     }
 
     /// Calls [#compact] if the keyspace may have doubled since the last time. The total work is then
@@ -187,7 +200,7 @@ public final class HistoryWriter {
         if (revision <= finished) {
             return;
         }
-        endBatch();
+        publish();
         CompactionScan scan = new CompactionScan(store, buffer, keyspace, finished, revision);
         boolean more = true;
         while (more) {
@@ -213,7 +226,7 @@ public final class HistoryWriter {
 
     /// Does what [#finish] does, but leaves the flush to a caller that writes many keyspaces.
     public void finishUnflushed(Keyspace counters, long droppedUpTo) {
-        endBatch();
+        publish();
         StoreMetadata.writeFormat(
                 buffer,
                 others.keyspaces().haveUsers() || counters.auth() != AuthState.EMPTY,
@@ -227,5 +240,10 @@ public final class HistoryWriter {
         }
         buffer.put(Family.META, KeyCodec.appliedPosition(), new byte[2 * Long.BYTES]);
         store.write(buffer);
+    }
+
+    @Override
+    public void close() {
+        events.close();
     }
 }

@@ -20,6 +20,8 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -167,6 +169,26 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     @Override
     public Cursor passingCursor(Family family, byte[] lower, byte[] upper) {
         return cursor(family, liveOptions, lower, upper, false);
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /// Returns the options with which a family's tables are written. The caller closes them.
+    Options tableOptions(Family family) {
+        return new Options(
+                schema.database(), schema.descriptors().get(family.slot() + 1).getOptions());
+    }
+
+    /// Moves finished tables into a family.
+    void ingest(Family family, List<String> tables) {
+        try (IngestExternalFileOptions options = new IngestExternalFileOptions()) {
+            database.ingestExternalFile(
+                    familyHandles[family.slot()], tables, options.setMoveFiles(true));
+        } catch (RocksDBException e) {
+            throw failed("add tables to", e);
+        }
     }
 
     /// Returns a snapshot of the newest state. The caller holds its first reference.
@@ -389,7 +411,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    private StorageException failed(String action, RocksDBException cause) {
+    StorageException failed(String action, RocksDBException cause) {
         return new StorageException(
                 "cannot " + action + " the store in " + directory + ": " + cause.getMessage(),
                 cause);

@@ -165,6 +165,33 @@ class KeyspaceBackupTest {
         }
     }
 
+    @Test
+    void aHistoryThatIsLoadedAsTablesIsTheSame() throws IOException {
+        Random random = new Random(1);
+        try (StoreDriver driver =
+                StoreDriver.create(root.resolve("original"), SweepLimits.DEFAULT)) {
+            for (int step = 0; step < 40; step++) {
+                byte[] value = new byte[200_000];
+                random.nextBytes(value);
+                PutRequest.Builder put =
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setValue(ByteString.copyFrom(value));
+                driver.apply(Command.newBuilder().setKeyspace(KEYSPACE).setPut(put).build());
+                driver.apply(lease(random));
+            }
+
+            try (ReadView view = driver.store().view()) {
+                restore(save(view), root.resolve("restored"), 0);
+            }
+
+            try (StateStore restored =
+                    StateStore.open(root.resolve("restored"), StoreOptions.defaults())) {
+                assertThat(contents(restored)).isEqualTo(contents(driver.store()));
+            }
+        }
+    }
+
     private static Command next(StateStore store, ModelRequests requests, Random random) {
         try (ReadView view = store.view()) {
             return random.nextInt(4) == 0

@@ -212,14 +212,29 @@ public final class Restore {
             long bump,
             Progress progress)
             throws IOException {
-        int keyspace = StandaloneManifest.keyspace(timeline.id().tenant());
-        HistoryWriter writer = new HistoryWriter(database, keyspace);
+        try (HistoryWriter writer = new HistoryWriter(database, keyspace())) {
+            return write(writer, objects, snapshot, readable, bump, progress);
+        }
+    }
+
+    private int keyspace() {
+        return StandaloneManifest.keyspace(timeline.id().tenant());
+    }
+
+    private Result write(
+            HistoryWriter writer,
+            Prefetch objects,
+            Path snapshot,
+            long readable,
+            long bump,
+            Progress progress)
+            throws IOException {
         Downloaded downloaded = download(objects, snapshot, readable, progress);
         Plan plan = downloaded.plan;
         KeyspaceRestore.Loaded loaded;
         try (SnapshotFile file = SnapshotFile.open(snapshot)) {
             progress.begin("loading " + timeline.id().tenant(), Files.size(snapshot));
-            loaded = KeyspaceRestore.load(file, writer, keyspace, progress::advance);
+            loaded = KeyspaceRestore.load(file, writer, keyspace(), progress::advance);
         }
         Files.delete(snapshot);
         if (loaded.counters().revision() != plan.base.revision()) {

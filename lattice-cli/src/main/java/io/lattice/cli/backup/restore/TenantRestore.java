@@ -54,8 +54,8 @@ public final class TenantRestore {
 
     private static void load(SnapshotFile file, Path directory, Progress progress)
             throws IOException {
-        try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults())) {
-            HistoryWriter writer = new HistoryWriter(database, SNAPSHOT_KEYSPACE);
+        try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults());
+                HistoryWriter writer = new HistoryWriter(database, SNAPSHOT_KEYSPACE)) {
             KeyspaceRestore.Loaded loaded =
                     KeyspaceRestore.load(file, writer, SNAPSHOT_KEYSPACE, progress::advance);
             writer.finish(loaded.counters(), loaded.droppedUpTo());

@@ -15,6 +15,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.zip.CRC32;
 
 /// Writes and reads bases. A base is a gzipped snapshot in etcd's format, so `gunzip` and `etcdutl`
@@ -32,6 +35,8 @@ public final class Bases {
 
     private static final int FIELD_HEAD_BYTES = FIELD.length + Short.BYTES;
     private static final int HASH_BYTES = 32;
+    private static final int CHUNK_BYTES = 384 << 10;
+    private static final int SLICE_BYTES = 4 << 10;
 
     private Bases() {}
 
@@ -145,19 +150,39 @@ public final class Bases {
     /// Copies a stream, and returns whether it ends with the SHA-256 of what precedes that.
     private static boolean copyVerified(InputStream in, OutputStream out) throws IOException {
         MessageDigest sha256 = SnapshotFile.sha256();
-        byte[] buffer = new byte[HASH_BYTES + Gzip.BUFFER_BYTES];
+        byte[] buffer = new byte[HASH_BYTES + CHUNK_BYTES];
+        byte[] spare = new byte[buffer.length];
         if (in.readNBytes(buffer, 0, HASH_BYTES) < HASH_BYTES) {
             return false;
         }
-        // The buffer begins with the last bytes that were read, which may be the hash.
-        int read = in.readNBytes(buffer, HASH_BYTES, Gzip.BUFFER_BYTES);
-        while (read > 0) {
-            sha256.update(buffer, 0, read);
-            out.write(buffer, 0, read);
-            System.arraycopy(buffer, read, buffer, 0, HASH_BYTES);
-            read = in.readNBytes(buffer, HASH_BYTES, Gzip.BUFFER_BYTES);
+        // Hashing may take as long as inflating and writing together, so it runs beside them.
+        try (ExecutorService hasher =
+                Executors.newSingleThreadExecutor(
+                        Thread.ofPlatform().name("lattice-hasher").daemon().factory())) {
+            CompletableFuture<?> hashing = CompletableFuture.completedFuture(null);
+            while (true) {
+                // The buffer begins with the last bytes that were read, which may be the hash.
+                byte[] chunk = buffer;
+                int read = in.readNBytes(chunk, HASH_BYTES, CHUNK_BYTES);
+                out.write(chunk, 0, read);
+                hashing.join();
+                if (read == 0) {
+                    break;
+                }
+                hashing = CompletableFuture.runAsync(() -> hash(sha256, chunk, read), hasher);
+                buffer = spare;
+                spare = chunk;
+                System.arraycopy(chunk, read, buffer, 0, HASH_BYTES);
+            }
         }
         out.write(buffer, 0, HASH_BYTES);
         return Arrays.equals(sha256.digest(), Arrays.copyOf(buffer, HASH_BYTES));
+    }
+
+    /// Hashes in many small calls, because the JVM uses its fastest code only once their caller is compiled.
+    private static void hash(MessageDigest sha256, byte[] bytes, int length) {
+        for (int at = 0; at < length; at += SLICE_BYTES) {
+            sha256.update(bytes, at, Math.min(SLICE_BYTES, length - at));
+        }
     }
 }
