@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// - Before this node serves the group. If the node's data differs from another member's and no
 ///   majority shares its hash, the node remains a voter but does not serve clients. This comparison
-///   stops after about two seconds, so it may cover only part of the data.
+///   has a time limit, so it may cover only part of the data.
 /// - Periodically while this node is the leader, in rounds that cover all data. The leader raises
 ///   the tenant's CORRUPT alarm for each member that differs from the majority. If there is no
 ///   majority, it raises the alarm for member ID 0, which stands for the whole cluster.
@@ -43,6 +43,11 @@ public final class CorruptionCheck implements AutoCloseable {
     /// Limit on how long the comparison delays startup. The leader's rounds cover the remaining
     /// data.
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /// A store above this size cannot be compared in that time. It only gets a short sample.
+    private static final long LARGE_STORE_BYTES = 64L << 20;
+
+    private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private static final Duration RETRY = Duration.ofSeconds(1);
     private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -150,11 +155,15 @@ public final class CorruptionCheck implements AutoCloseable {
 
     /// Returns the difference that prevents this node from serving, or null if there is none.
     private @Nullable String difference() throws InterruptedException, ExecutionException {
-        long end = System.nanoTime() + START_NANOS;
+        long began = System.nanoTime();
+        long limit = isLarge() ? SAMPLE_NANOS : START_NANOS;
+        boolean sampled = false;
         String self = group.view().raftId();
         for (Tenant tenant : tenants.get()) {
             DataPart part = DataPart.FIRST;
-            while (part != null && group.members().size() > 1 && System.nanoTime() - end < 0) {
+            while (part != null
+                    && group.members().size() > 1
+                    && System.nanoTime() - began < (sampled ? limit : START_NANOS)) {
                 MemberHashes.Compared found = hashes.compare(tenant.keyspace(), part, false);
                 Votes votes = found.votes();
                 if (votes.hashes().size() == 1 && !(part instanceof DataPart.Users)) {
@@ -166,10 +175,19 @@ public final class CorruptionCheck implements AutoCloseable {
                     return "its data of tenant %s differs from that of other members"
                             .formatted(tenant.name());
                 }
+                sampled |= part instanceof DataPart.Keys && found.rest() instanceof DataPart.Keys;
                 part = found.rest();
             }
         }
         return null;
+    }
+
+    private boolean isLarge() throws ExecutionException {
+        try {
+            return group.store().sizeBytes() > LARGE_STORE_BYTES;
+        } catch (StoreUnavailableException e) {
+            throw new ExecutionException(e);
+        }
     }
 
     private void compareAll() throws InterruptedException {
