@@ -40,8 +40,15 @@ final class KeyChanges {
     /// count is negative in between.
     CountTree applyTo(CountTree before) {
         CountTree after = before;
-        for (byte[] key : created) {
-            after = after.plus(key, 1);
+        int next = 0;
+        while (next < created.size()) {
+            // An entry's keys are sorted, so those of one block can share one copy of its path.
+            int first = next++;
+            CountTree.Block block = after.block(created.get(first));
+            while (next < created.size() && block.contains(created.get(next))) {
+                next++;
+            }
+            after = after.plus(created.get(first), next - first);
         }
         for (byte[] key : deleted) {
             after = after.without(key);

@@ -85,26 +85,23 @@ final class Overlay {
     /// Returns the pending state of a key, loading it if needed. It may hold only the header of the
     /// stored record.
     PendingKey touch(byte[] key) {
-        PendingKey known = pending.get(key);
-        if (known != null) {
-            return known;
-        }
+        return pending.computeIfAbsent(key, this::load);
+    }
+
+    private PendingKey load(byte[] key) {
         byte[] header = headers.find(key);
-        return touch(key, header == null ? StoredKeys.latestHeader(store, key) : header);
+        return unchanged(key, header == null ? StoredKeys.latestHeader(store, key) : header);
+    }
+
+    private static PendingKey unchanged(byte[] key, byte @Nullable [] header) {
+        return new PendingKey(key, header == null || header.length == 0 ? null : header);
     }
 
     /// Returns the pending state of a key whose stored record the caller has just read.
     ///
     /// @param header the header of that record, or null or empty if there is none
     PendingKey touch(byte[] key, byte @Nullable [] header) {
-        PendingKey known = pending.get(key);
-        if (known != null) {
-            return known;
-        }
-        PendingKey touched =
-                new PendingKey(key, header == null || header.length == 0 ? null : header);
-        pending.put(key, touched);
-        return touched;
+        return pending.computeIfAbsent(key, _ -> unchanged(key, header));
     }
 
     /// Loads the pending state of several keys, reading adjacent ones with one cursor. The list

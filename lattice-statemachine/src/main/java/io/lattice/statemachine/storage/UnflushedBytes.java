@@ -46,9 +46,9 @@ final class UnflushedBytes {
             countedMetaEntries = 0;
         }
         countedMetaEntries += metaEntries;
-        batch.forEach((slot, keyspace, bytes) ->
-                active.computeIfAbsent(keyspace, _ -> new long[FAMILIES])[slot] +=
-                        bytes - SHRINKAGE_BYTES);
+        batch.addSizes(
+                keyspace -> active.computeIfAbsent(keyspace, _ -> new long[FAMILIES]),
+                SHRINKAGE_BYTES);
     }
 
     /// Returns the bytes of each family, by its slot.

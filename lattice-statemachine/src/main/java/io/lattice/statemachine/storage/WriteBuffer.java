@@ -1,6 +1,7 @@
 package io.lattice.statemachine.storage;
 
 import java.util.Arrays;
+import java.util.function.IntFunction;
 
 /// Collects the writes of one atomic RocksDB batch. One thread owns it, and can reuse it after
 /// [#clear()].
@@ -31,11 +32,6 @@ public final class WriteBuffer {
 
     /// The family's slot, the keyspace and the size of each write.
     private int[] writes = new int[INITIAL_WRITES * FIELDS];
-
-    /// Receives a write, with the size of its key and value.
-    interface Visitor {
-        void visit(int slot, int keyspace, int bytes);
-    }
 
     WriteBuffer(int[] familyIds) {
         this.familyIds = familyIds;
@@ -85,9 +81,15 @@ public final class WriteBuffer {
         return found;
     }
 
-    void forEach(Visitor visitor) {
-        for (int at = 0; at < count * FIELDS; at += FIELDS) {
-            visitor.visit(writes[at], writes[at + 1], writes[at + 2]);
+    /// Adds the size of each write, minus a constant, to its keyspace's sums. Those are indexed by slot.
+    void addSizes(IntFunction<long[]> sumsOfKeyspace, int deduction) {
+        int at = 0;
+        while (at < count * FIELDS) {
+            int keyspace = writes[at + 1];
+            long[] sums = sumsOfKeyspace.apply(keyspace);
+            for (; at < count * FIELDS && writes[at + 1] == keyspace; at += FIELDS) {
+                sums[writes[at]] += writes[at + 2] - deduction;
+            }
         }
     }
 
