@@ -29,7 +29,7 @@ import java.util.function.IntToLongFunction;
 /// - Each node collects the renewals that arrive while its previous batch is in flight to the
 ///   leader.
 /// - The leader collects the batches that arrive from all nodes while its previous log entry is in
-///   flight. It collects them for 50 ms if that makes the entries larger ([RenewalPacer]).
+///   flight. It collects them for 5 ms if that makes the entries larger ([RenewalPacer]).
 ///
 /// A hundred thousand keepalives therefore cost only a few entries, and a client that renews one
 /// lease after the other does not wait.

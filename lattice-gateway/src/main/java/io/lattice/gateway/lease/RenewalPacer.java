@@ -16,12 +16,12 @@ import java.util.concurrent.TimeUnit;
 ///   more than twice as large as they were without the pause.
 /// - After a trial that did not pay off, the next one waits for 64 entries. That number doubles with
 ///   each such trial, up to 2,048.
-/// - After 10 s of pauses, five entries go without one, which updates the size to compare with.
+/// - After 200 pauses, five entries go without one, which updates the size to compare with.
 ///
 /// Not thread-safe: the owner must synchronize access.
 final class RenewalPacer {
     /// The time between the starts of two entries while the pacer pauses.
-    static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /// The number of entries over which sizes are averaged. The first entry after a change is never
     /// among them, because its renewals arrived before the change.

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The leader pauses between renewals only where the pause fills its entries.
 class RenewalPacerTest {
     private static final int ENTRIES = 10_000;
-    private static final long ENTRY_NANOS = 4_000_000;
+    private static final long ENTRY_NANOS = 1_000_000;
 
     private final RenewalPacer pacer = new RenewalPacer();
 
@@ -47,7 +47,7 @@ class RenewalPacerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {500, 30_000})
+    @ValueSource(ints = {2_000, 30_000})
     void renewalsOnTheirOwnSchedulesShareEntries(int rate) {
         assertThat(pauses(perSecond(rate))).isGreaterThan(ENTRIES * 95 / 100);
     }
