@@ -67,6 +67,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private static final int KEY_OVERHEAD_BYTES = 64;
 
     private final GroupHandle group;
+    private final LeaseTicker ticker;
     private final Headers headers;
     private final FairExecutor scans;
     private final LinearizableGate gate;
@@ -89,6 +90,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// @param pools the limits on leases and on keepalives in flight
     public LeaseService(
             GroupHandle group,
+            LeaseTicker ticker,
             Headers headers,
             RequestLimits limits,
             WritePacer writes,
@@ -101,6 +103,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         this.keysBytesMax = keysBytesMax;
         this.gate = gate;
         this.group = group;
+        this.ticker = ticker;
         this.headers = headers;
         this.scans = scans;
         this.renewals = new GroupRenewals(group, limits.timeout(), scans::of);
@@ -285,7 +288,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     LeaseTimeToLiveResponse.newBuilder()
                             .setHeader(headers.at(view.revision(keyspace)))
                             .setID(request.getID());
-            LeaseReader.Status status = leases.find(request.getID());
+            LeaseReader.Status status =
+                    leases.find(request.getID(), ticker.restedMs(view.leaseClock()));
             if (status == null) {
                 return response.setTTL(NOT_FOUND_TTL).build();
             }

@@ -3,6 +3,7 @@ package io.lattice.gateway.lease;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.command.LeaseTicked;
+import io.lattice.proto.command.Proposal;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.ProposalFailure;
@@ -12,11 +13,13 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +30,8 @@ import org.slf4j.LoggerFactory;
 /// flight.
 ///
 /// A scheduler thread polls whether a tick is due. It polls less often when none can be due, that
-/// is, on a follower or without leases. While expired leases wait to be revoked, it polls again as
+/// is, on a follower, without leases, or while the clock rests.
+/// While expired leases wait to be revoked, it polls again as
 /// soon as a tick is applied. If only key deletions remain, which clients cannot observe, it waits
 /// for the next regular poll so that other commands can run in between.
 ///
@@ -48,6 +52,11 @@ public final class LeaseTicker implements AutoCloseable {
 
     private volatile boolean stopping;
 
+    private volatile Sighting lastTick = new Sighting(-1, 0);
+
+    /// The time at which a poll first saw a tick.
+    private record Sighting(long number, long nanos) {}
+
     /// Creates the ticker for one group.
     ///
     /// @param scheduler runs the polls; shared by all groups
@@ -61,7 +70,66 @@ public final class LeaseTicker implements AutoCloseable {
 
     /// Starts polling.
     public void start() {
+        group.proposer().beginEntriesWith(this::prelude);
         lookAfter(POLL_MS);
+    }
+
+    /// Returns for how long a clock has rested at least, as this node has seen it.
+    long restedMs(LeaseClock clock) {
+        Sighting seen = lastTick;
+        long ageMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - seen.nanos);
+        return seen.number == clock.ticks() && group.store().areLeasesCalm(clock)
+                ? Math.min(ageMs, TickMeter.REST_MS)
+                : 0;
+    }
+
+    /// Tells the meter of a term in which this node is a ready leader, and so has applied all earlier entries.
+    private void lead(long term) {
+        if (meter.hasBegun(term)) {
+            return;
+        }
+        try (ReadView view = group.store().view()) {
+            long restedMs = restedMs(view.leaseClock());
+            meter.begin(System.nanoTime(), term, view.leaseClock(), restedMs);
+        } catch (StoreUnavailableException e) {
+            LOG.debug("this node no longer leads", e);
+        }
+    }
+
+    private @Nullable Command prelude(long term, List<Proposal> proposals) {
+        for (Proposal proposal : proposals) {
+            for (Command command : proposal.getCommandsList()) {
+                if (maySetDeadline(command)) {
+                    lead(term);
+                    LeaseTick tick = meter.beforeDeadline(System.nanoTime());
+                    return tick == null ? null : commandOf(tick);
+                }
+            }
+        }
+        return null;
+    }
+
+    private static boolean maySetDeadline(Command command) {
+        return switch (command.getOperationCase()) {
+            case LEASE_GRANT, LEASE_RENEW, IMPORT_STEP, RESIDENCE_STEP, OPERATION_NOT_SET -> true;
+            case PUT,
+                    DELETE_RANGE,
+                    TXN,
+                    COMPACT,
+                    LEASE_REVOKE,
+                    LEASE_TICK,
+                    ALARM,
+                    AUTH,
+                    BACKUP_MARK,
+                    PUBLISH_MEMBER,
+                    CHANGE_MEMBERS,
+                    RAISE_LEVEL ->
+                    false;
+        };
+    }
+
+    private static Command commandOf(LeaseTick tick) {
+        return Command.newBuilder().setLeaseTick(tick).build();
     }
 
     private void lookAfter(long millis) {
@@ -79,24 +147,31 @@ public final class LeaseTicker implements AutoCloseable {
         }
     }
 
-    /// Proposes a tick if one is due. Returns whether this node is the leader and ticks are needed.
+    /// Proposes a tick if one is due. Returns whether another may be due soon.
     private boolean poll() {
         polling.lock();
         try {
             StateStore store = group.store();
             long term = leaderTerm();
+            lead(term);
             boolean needed;
             LeaseClock clock;
             try (ReadView view = store.view()) {
                 needed = store.leaseCount() > 0 || view.isSweeping();
                 clock = view.leaseClock();
+                if (view.isSweeping()) {
+                    meter.endRest(System.nanoTime());
+                }
             }
-            LeaseTick tick = meter.next(System.nanoTime(), term, needed, clock);
+            long now = System.nanoTime();
+            if (clock.ticks() != lastTick.number) {
+                lastTick = new Sighting(clock.ticks(), now);
+            }
+            LeaseTick tick = meter.next(now, term, needed, clock);
             if (tick != null) {
-                group.proposer()
-                        .propose(Command.newBuilder().setLeaseTick(tick).build(), new Applied());
+                group.proposer().propose(commandOf(tick), new Applied());
             }
-            return term >= 0 && needed;
+            return term >= 0 && needed && !meter.isResting();
         } catch (StoreUnavailableException e) {
             // Either a snapshot is being installed, so this node is not the leader, or the node is
             // stopping.

@@ -32,9 +32,18 @@ import org.jspecify.annotations.Nullable;
 /// outcome is unknown. Ticks are numbered, so only one of two ticks with the same number counts.
 /// They also carry the term, so a tick from a superseded leader does not count.
 ///
+/// The clock *rests* if no lease expires soon, and no entry has set a deadline since the last tick was
+/// measured. The tick that ends a rest carries more than the allowance. That is safe because it precedes
+/// every later deadline in the log: until it is applied, each entry that sets a deadline begins with a
+/// copy of it ([#beforeDeadline]). No lease lies between the two ticks, so the base is simply p. A new
+/// leader ends its predecessor's rest in the same way ([#begin]).
+///
 /// The state is guarded by this object's monitor.
 final class TickMeter {
     static final long INTERVAL_MS = 250;
+
+    /// The longest rest. It is well below [LeaseClock#CALM_MS], so no lease is due before it ends.
+    static final long REST_MS = 2_000;
 
     /// Limit on the leases and keys that one tick revokes, so that applying it does not delay other
     /// commands for long.
@@ -47,13 +56,45 @@ final class TickMeter {
     private static final long MARGIN_MS_MAX = 750;
 
     private long term = -1;
+    private long begunTerm = -1;
     private boolean measuring;
     private boolean more;
     private long baseNanos;
     private long slowestNanos;
     private @Nullable Measured inFlight;
+    private boolean deadlineSet;
+
+    /// The tick after which the clock rests, or null if it does not.
+    private @Nullable LeaseTick restsAfter;
+
+    /// The tick that has ended a rest, until it is known to be applied.
+    private @Nullable LeaseTick catchUp;
+
+    private boolean catchUpInFlight;
 
     private record Measured(LeaseTick tick, long atNanos, boolean first, long allowanceMs) {}
+
+    synchronized boolean hasBegun(long leaderTerm) {
+        return leaderTerm <= begunTerm;
+    }
+
+    /// Begins a term of this node's leadership, before its first tick and before its first deadline.
+    ///
+    /// @param restedMs the time since this node has applied the last tick if the clock rests, or else 0
+    synchronized void begin(long nowNanos, long leaderTerm, LeaseClock clock, long restedMs) {
+        if (hasBegun(leaderTerm)) {
+            return;
+        }
+        begunTerm = leaderTerm;
+        if (restedMs > 0 && inFlight == null && !catchUpInFlight) {
+            term = leaderTerm;
+            measuring = true;
+            deadlineSet = false;
+            restsAfter = null;
+            catchUp = tick(clock.ticks() + 1, restedMs);
+            baseNanos = nowNanos;
+        }
+    }
 
     /// Returns the next tick, which must be proposed immediately, or null if none is due. For each
     /// returned tick, the caller must call exactly one of [#ticked], [#refused] and [#lost].
@@ -62,9 +103,54 @@ final class TickMeter {
     /// @param needed whether there is any work that ticks advance
     synchronized @Nullable LeaseTick next(
             long nowNanos, long leaderTerm, boolean needed, LeaseClock clock) {
-        if (inFlight != null) {
+        // The caller may have read its term before another thread began a later one.
+        if (inFlight != null || catchUpInFlight || leaderTerm < term) {
             return null;
         }
+        if (leaderTerm != term || !needed) {
+            restsAfter = null;
+        }
+        if (catchUp != null && (leaderTerm != term || clock.ticks() >= catchUp.getNumber())) {
+            catchUp = null;
+        }
+        if (restsAfter == null && catchUp == null) {
+            return measure(nowNanos, leaderTerm, needed, clock);
+        }
+        long elapsedMs = TimeUnit.NANOSECONDS.toMillis(nowNanos - baseNanos);
+        // A copy of the catch-up tick is usually on its way already.
+        if (elapsedMs < (catchUp == null ? REST_MS : deadlineSet ? INTERVAL_MS : 0)) {
+            return null;
+        }
+        endRest(nowNanos);
+        catchUpInFlight = true;
+        return catchUp;
+    }
+
+    /// Records that the leader is about to append an entry that may set a deadline. Returns the tick with
+    /// which that entry must begin, or null.
+    synchronized @Nullable LeaseTick beforeDeadline(long nowNanos) {
+        endRest(nowNanos);
+        deadlineSet = true;
+        return catchUp;
+    }
+
+    /// Makes a tick due at once if the clock rests.
+    synchronized void endRest(long nowNanos) {
+        if (restsAfter == null) {
+            return;
+        }
+        long passedMs = Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNanos - baseNanos));
+        catchUp = tick(restsAfter.getNumber() + 1, Math.min(passedMs, REST_MS + INTERVAL_MS));
+        baseNanos += TimeUnit.MILLISECONDS.toNanos(passedMs);
+        restsAfter = null;
+    }
+
+    synchronized boolean isResting() {
+        return restsAfter != null;
+    }
+
+    private @Nullable LeaseTick measure(
+            long nowNanos, long leaderTerm, boolean needed, LeaseClock clock) {
         if (leaderTerm < 0 || !needed) {
             measuring = false;
             return null;
@@ -85,16 +171,20 @@ final class TickMeter {
             }
         }
         term = leaderTerm;
-        LeaseTick tick =
-                LeaseTick.newBuilder()
-                        .setTerm(leaderTerm)
-                        .setNumber(clock.ticks() + 1)
-                        .setElapsedMs(elapsedMs)
-                        .setAllowanceMs(INTERVAL_MS + marginMs())
-                        .setRevokeMax(REVOKE_MAX)
-                        .build();
+        deadlineSet = false;
+        LeaseTick tick = tick(clock.ticks() + 1, elapsedMs);
         inFlight = new Measured(tick, atNanos, first, clock.allowanceMs());
         return tick;
+    }
+
+    private LeaseTick tick(long number, long elapsedMs) {
+        return LeaseTick.newBuilder()
+                .setTerm(term)
+                .setNumber(number)
+                .setElapsedMs(elapsedMs)
+                .setAllowanceMs(INTERVAL_MS + marginMs())
+                .setRevokeMax(REVOKE_MAX)
+                .build();
     }
 
     /// Returns twice the recent tick latency, within bounds. Under load, leases then expire
@@ -106,13 +196,23 @@ final class TickMeter {
 
     /// Records that the tick was applied on this node, at `nowNanos` or slightly earlier.
     synchronized void ticked(long nowNanos, LeaseTicked result) {
+        more = result.getMore() || result.getSweeping();
+        boolean mayRest = result.getCounted() && result.getCalm() && !more && !deadlineSet;
         Measured applied = inFlight;
         inFlight = null;
-        measuring = applied != null && result.getCounted();
-        more = result.getMore() || result.getSweeping();
-        if (applied == null || !measuring) {
+        if (applied == null) {
+            catchUpInFlight = false;
+            if (mayRest) {
+                restsAfter = catchUp;
+                catchUp = null;
+            }
             return;
         }
+        measuring = result.getCounted();
+        if (!measuring) {
+            return;
+        }
+        restsAfter = mayRest ? applied.tick : null;
         long tookNanos =
                 Math.min(nowNanos - applied.atNanos, TimeUnit.MILLISECONDS.toNanos(MARGIN_MS_MAX));
         slowestNanos = Math.max(tookNanos, slowestNanos - slowestNanos / 8);
@@ -127,12 +227,14 @@ final class TickMeter {
     /// Records that the tick is definitely not in the log. The next tick carries its time, up to
     /// the allowance.
     synchronized void refused() {
-        measuring &= inFlight != null && !inFlight.first;
+        measuring &= inFlight == null || !inFlight.first;
+        catchUpInFlight = false;
         inFlight = null;
     }
 
     /// Records that the outcome of the tick is unknown.
     synchronized void lost() {
+        catchUpInFlight = false;
         inFlight = null;
         measuring = false;
     }

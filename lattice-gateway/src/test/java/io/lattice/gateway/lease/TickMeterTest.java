@@ -54,12 +54,63 @@ class TickMeterTest {
         assertThat(life.latestNanos / MS).isLessThan(250 + 2 * tick + 250 + 20 + tick);
     }
 
+    @ParameterizedTest(name = "-Dlattice.seed={0}")
+    @MethodSource("seeds")
+    void restsMakeNoLeaseEndEarlierOrLater(long seed) {
+        Life eventful = new Life(new Random(seed), true);
+        Life healthy = new Life(new Random(seed), false);
+
+        for (Life life : List.of(eventful, healthy)) {
+            life.quiet = true;
+            life.live();
+            assertThat(life.rests).isPositive();
+            assertThat(life.ended).isGreaterThan(10);
+        }
+
+        int tick = 50 + 20;
+        assertThat(healthy.latestNanos / MS).isLessThan(250 + 2 * tick + 250 + 20 + tick);
+    }
+
+    @Test
+    void anIdleClockTicksEveryTwoSecondsAndLosesNoTime() {
+        TickMeter meter = new TickMeter();
+        LeaseClock clock = LeaseClock.START;
+
+        for (long now = 0; now <= 60_000 * MS; now += 100 * MS) {
+            LeaseTick tick = meter.next(now, 1, true, clock);
+            if (tick != null) {
+                clock =
+                        new LeaseClock(
+                                clock.nowMs() + tick.getElapsedMs(),
+                                tick.getNumber(),
+                                tick.getAllowanceMs());
+                meter.ticked(now, counted(false).toBuilder().setCalm(true).build());
+            }
+        }
+
+        assertThat(clock).isEqualTo(new LeaseClock(60_000, 31, 325));
+    }
+
     @Test
     void nothingTicksWithoutLeasesOrLeadership() {
         TickMeter meter = new TickMeter();
 
         assertThat(meter.next(0, 1, false, LeaseClock.START)).isNull();
         assertThat(meter.next(0, -1, true, LeaseClock.START)).isNull();
+    }
+
+    @Test
+    void aNewLeaderCountsItsPredecessorsRestBeforeItsFirstDeadline() {
+        TickMeter meter = new TickMeter();
+        LeaseClock clock = new LeaseClock(5_000, 7, 325);
+
+        meter.begin(0, 3, clock, 1_500);
+        LeaseTick first = Objects.requireNonNull(meter.beforeDeadline(MS));
+        // A poll that began before the election changes nothing.
+        assertThat(meter.next(2 * MS, -1, true, clock)).isNull();
+
+        assertThat(first.getElapsedMs()).isEqualTo(1_500);
+        assertThat(meter.beforeDeadline(3 * MS)).isEqualTo(first);
     }
 
     @Test
@@ -153,6 +204,10 @@ class TickMeterTest {
         private int leader;
         private long term = 1;
         private int ended;
+        private boolean quiet;
+        private int rests;
+        private boolean calm;
+        private long tickedNanos;
         private long latestNanos;
 
         Life(Random random, boolean eventful) {
@@ -161,12 +216,12 @@ class TickMeterTest {
         }
 
         void live() {
-            for (int step = 0; step < STEPS; step++) {
+            for (int step = 0; step < (quiet ? 10 : 1) * STEPS; step++) {
                 nowNanos += random.nextLong(20 * MS);
                 if (eventful) {
                     disturb();
                 }
-                if (random.nextInt(20) == 0) {
+                if (random.nextInt(quiet ? 300 : 20) == 0) {
                     renewSome();
                 }
                 for (int node = 0; node < meters.size(); node++) {
@@ -183,12 +238,23 @@ class TickMeterTest {
             if (random.nextInt(300) == 0) {
                 term++;
                 leader = random.nextInt(2);
+                long restedMs =
+                        calm ? Math.min(TickMeter.REST_MS, (nowNanos - tickedNanos) / MS) : 0;
+                meters.get(leader).begin(nowNanos, term, clock, restedMs);
             }
         }
 
         private void renewSome() {
+            LeaseTick prelude = meters.get(leader).beforeDeadline(nowNanos);
+            if (eventful && random.nextInt(10) == 0) {
+                // The entry was not appended.
+                return;
+            }
+            if (prelude != null) {
+                apply(new Travelling(prelude, leader, nowNanos, nowNanos, false));
+            }
             if (leases.isEmpty() || leases.size() < 20 && random.nextInt(2) == 0) {
-                leases.add(new Lease(1_000L * (1 + random.nextInt(8))));
+                leases.add(new Lease(1_000L * (1 + random.nextInt(quiet ? 30 : 8))));
                 renew(leases.getLast());
             } else {
                 renew(leases.get(random.nextInt(leases.size())));
@@ -198,6 +264,7 @@ class TickMeterTest {
         private void renew(Lease lease) {
             lease.deadlineMs = Math.max(lease.deadlineMs, clock.deadlineMs(lease.ttlMs));
             lease.renewedNanos = nowNanos;
+            calm = false;
         }
 
         private void propose(int node) {
@@ -229,9 +296,19 @@ class TickMeterTest {
                 boolean counts = appended && apply(due);
                 if (due.told) {
                     meters.get(due.node)
-                            .ticked(nowNanos, LeaseTicked.newBuilder().setCounted(counts).build());
+                            .ticked(
+                                    nowNanos,
+                                    LeaseTicked.newBuilder()
+                                            .setCounted(counts)
+                                            .setCalm(isCalm())
+                                            .build());
                 }
             }
+        }
+
+        private boolean isCalm() {
+            return leases.stream()
+                    .allMatch(it -> it.deadlineMs > clock.nowMs() + LeaseClock.CALM_MS);
         }
 
         private boolean apply(Travelling due) {
@@ -239,12 +316,15 @@ class TickMeterTest {
             if (tick.getTerm() != term || tick.getNumber() != clock.ticks() + 1) {
                 return false;
             }
+            rests += tick.getElapsedMs() > clock.allowanceMs() ? 1 : 0;
             clock =
                     new LeaseClock(
                             clock.nowMs() + tick.getElapsedMs(),
                             tick.getNumber(),
                             tick.getAllowanceMs());
             leases.removeIf(lease -> end(lease, due.proposedNanos));
+            calm = isCalm();
+            tickedNanos = nowNanos;
             return true;
         }
 

@@ -82,6 +82,29 @@ class LeaseServiceTest {
         }
     }
 
+    @Test
+    void aLeaseThatIsGrantedWhileTheClockRestsGetsItsWholeTtl() {
+        TestCluster cluster = CLUSTERS.plain("rests", new LatticeKind(PROGRESS), 3);
+        LeaseClient client = new LeaseClient(cluster, (cluster.awaitLeader() + 1) % 3);
+        try (WatchRecorder clock = WatchRecorder.open(cluster.client(0).channel())) {
+            clock.create(
+                    WatchCreateRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("never"))
+                            .setProgressNotify(true));
+            client.grantWithKey(7, 600, "kept");
+            assertQuiet(cluster, clock);
+
+            long before = System.nanoTime();
+            client.grantWithKey(8, 3, "left");
+            Await.until("it has ended", LIMIT, () -> Boolean.FALSE.equals(client.exists("left")));
+
+            assertThat(Duration.ofNanos(System.nanoTime() - before))
+                    .isGreaterThan(Duration.ofSeconds(3));
+            assertThat(client.timeToLive(7).getTTL()).isBetween(1L, 597L);
+            assertQuiet(cluster, clock);
+        }
+    }
+
     private static long committed(TestCluster cluster) {
         return cluster.client(0).status().getRaftIndex();
     }

@@ -1,5 +1,6 @@
 package io.lattice.raft.write;
 
+import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
@@ -36,6 +37,7 @@ record EntryInFlight(
             PendingProposals proposals,
             long term,
             long second,
+            EntryPrelude prelude,
             boolean ownFirst) {
         CommandQueue waiting = proposals.waiting();
         long room = waiting.batchBytesMax();
@@ -56,6 +58,10 @@ record EntryInFlight(
             batch.addProposals(0, own.proposal);
         }
         batch.setSyncLater(batch.getProposalsList().stream().allMatch(Proposal::getSyncLater));
+        Command first = prelude.before(term, batch.getProposalsList());
+        if (first != null) {
+            batch.addProposals(0, Proposal.newBuilder().addCommands(first));
+        }
         return new EntryInFlight(
                 new BatchMessage(batch.build(), term),
                 own,
@@ -90,10 +96,10 @@ record EntryInFlight(
     }
 
     /// Returns whether the given batch is this entry. An origin (a proposing process) uses each
-    /// sequence number only once, so the first proposal identifies the entry.
-    boolean isFirstOf(CommandBatch batch) {
-        Proposal mine = message.batch().getProposals(0);
-        Proposal theirs = batch.getProposals(0);
+    /// sequence number only once, so the last proposal identifies the entry. The first may be a prelude.
+    boolean is(CommandBatch batch) {
+        Proposal mine = message.batch().getProposalsList().getLast();
+        Proposal theirs = batch.getProposalsList().getLast();
         return mine.getOrigin() == theirs.getOrigin() && mine.getSequence() == theirs.getSequence();
     }
 }

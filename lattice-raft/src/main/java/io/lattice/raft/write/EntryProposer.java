@@ -93,7 +93,7 @@ final class EntryProposer {
 
     private @Nullable EntryInFlight entryOf(CommandBatch batch) {
         for (EntryInFlight entry : inFlight) {
-            if (entry.isFirstOf(batch)) {
+            if (entry.is(batch)) {
                 return entry;
             }
         }
@@ -162,10 +162,10 @@ final class EntryProposer {
     /// @param term the term in which this node leads
     /// @param second the time for the entry, or 0
     /// @return a task that submits the entry
-    Runnable take(long term, long second) {
+    Runnable take(long term, long second, EntryPrelude prelude) {
         EntryInFlight entry =
                 EntryInFlight.take(
-                        forwarded, proposals, term, second, forwarded.hasPassed(passedBy));
+                        forwarded, proposals, term, second, prelude, forwarded.hasPassed(passedBy));
         if (entry.own() != null) {
             passedBy = forwarded.mark();
         }

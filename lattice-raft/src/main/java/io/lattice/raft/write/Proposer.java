@@ -68,6 +68,7 @@ public final class Proposer {
 
     private volatile @Nullable AllVotersAck answers;
     private volatile LongSupplier seconds = () -> 0;
+    private volatile EntryPrelude prelude = (_, _) -> null;
 
     /// The callback that receives the result of a proposed command. Exactly one of its methods is
     /// called, exactly once.
@@ -130,6 +131,11 @@ public final class Proposer {
     /// since 1970. With 0, an entry has no time.
     public void stampBy(LongSupplier clock) {
         seconds = clock;
+    }
+
+    /// Sets the source of the command with which this node's entries may begin while it leads.
+    public void beginEntriesWith(EntryPrelude source) {
+        prelude = source;
     }
 
     /// Starts the submitter thread.
@@ -278,7 +284,7 @@ public final class Proposer {
         }
         if (leads) {
             return commands() > 0 && nanosToWait(true) == 0
-                    ? entries.take(term, seconds.getAsLong())
+                    ? entries.take(term, seconds.getAsLong(), prelude)
                     : null;
         }
         String leader = forwarder.leader();

@@ -43,6 +43,20 @@ class ProposerTest extends ProposerFixture {
     }
 
     @Test
+    void aPreludeComesFirstAndIsNobodysOutcome() {
+        proposer.beginEntriesWith((_, _) -> put("prelude", 1));
+
+        for (String key : List.of("a", "b")) {
+            propose(key);
+            FakeDivision.Submitted entry = sink.next();
+            assertThat(entry.keys()).containsExactly("prelude", key);
+            apply(entry.batch());
+        }
+
+        assertThat(told).containsExactly("a gets a", "b gets b");
+    }
+
+    @Test
     void anEntryTakesNoMoreCommandsThanItsBound() {
         propose("a");
         FakeDivision.Submitted first = sink.next();

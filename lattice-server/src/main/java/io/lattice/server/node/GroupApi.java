@@ -12,6 +12,7 @@ import io.lattice.gateway.inspect.InspectService;
 import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
+import io.lattice.gateway.lease.LeaseTicker;
 import io.lattice.gateway.lock.ElectionService;
 import io.lattice.gateway.lock.LockService;
 import io.lattice.gateway.lock.SessionLease;
@@ -69,7 +70,8 @@ final class GroupApi {
             GroupHandle raft,
             Headers headers,
             TenantFence fence,
-            SpaceKeeper space) {
+            SpaceKeeper space,
+            LeaseTicker ticker) {
         RequestLimits limits = node.limits(name);
         FairExecutor scans = node.threads().fairScans();
         ResponseMemory memory = node.reads().memory();
@@ -84,7 +86,15 @@ final class GroupApi {
         this.requireLeader = new RequireLeader(() -> raft.view().leader() != null);
         this.leases =
                 new LeaseService(
-                        raft, headers, limits, writes, scans, gate, memory.bytesMax(), pools);
+                        raft,
+                        ticker,
+                        headers,
+                        limits,
+                        writes,
+                        scans,
+                        gate,
+                        memory.bytesMax(),
+                        pools);
         this.keys = new KvService(raft, headers, limits, writes, scans, node.reads(), gate);
         this.waiting = new WaitingCalls(raft, headers, keys, leases, pools.of(Limit.WAITERS));
         this.watches =

@@ -113,6 +113,10 @@ final class GroupTasks {
         placing.runOnce(this::place);
     }
 
+    LeaseTicker leaseTicker() {
+        return leaseTicker;
+    }
+
     SpaceKeeper spaceKeeper() {
         return spaceKeeper;
     }

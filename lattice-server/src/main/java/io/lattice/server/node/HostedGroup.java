@@ -33,7 +33,9 @@ final class HostedGroup {
         TenantFence fence =
                 new TenantFence(raft::keyspace, copy -> node.access().withholds(name, copy));
         this.tasks = new GroupTasks(node, placement, raft, headers, fence);
-        this.api = new GroupApi(node, name, raft, headers, fence, tasks.spaceKeeper());
+        this.api =
+                new GroupApi(
+                        node, name, raft, headers, fence, tasks.spaceKeeper(), tasks.leaseTicker());
     }
 
     /// Follows a changed manifest at once, which may have moved a tenant or may ask for a move.

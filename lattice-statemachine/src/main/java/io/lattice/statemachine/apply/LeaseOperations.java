@@ -78,7 +78,9 @@ final class LeaseOperations {
     Outcome tick(EntryBatch batch, LeaseTick tick, long term) {
         LeaseTicked.Builder ticked = LeaseTicked.newBuilder();
         if (lessor.tick(batch, tick, term)) {
-            ticked.setCounted(true).setMore(lessor.hasExpired(batch.leaseClock()));
+            ticked.setCounted(true)
+                    .setMore(lessor.hasExpired(batch.leaseClock()))
+                    .setCalm(lessor.isCalm(batch.leaseClock()));
         }
         ticked.setSweeping(!batch.sweeps().isEmpty());
         return new Outcome.Applied(ticked.build(), 0);

@@ -6,6 +6,7 @@ import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.count.KeyCounts;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Keyspaces;
+import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.lease.LeaseChanges;
 import io.lattice.statemachine.mvcc.Compactor;
@@ -272,6 +273,12 @@ public final class StateStore implements AutoCloseable {
     /// Returns the number of leases in a keyspace. Any thread may call this.
     public int leaseCount(int keyspace) {
         return applier.lessor().count(keyspace);
+    }
+
+    /// Returns whether no lease expires soon, and none has got a deadline since the clock's last tick. Any
+    /// thread may call this.
+    public boolean areLeasesCalm(LeaseClock clock) {
+        return applier.lessor().isCalm(clock);
     }
 
     /// Starts to collect which leases of a keyspace change. Any thread may call this.

@@ -14,6 +14,9 @@ public record LeaseClock(long nowMs, long ticks, long allowanceMs) {
     /// The clock before the first tick.
     public static final LeaseClock START = new LeaseClock(0, 0, 0);
 
+    /// The leader may tick less often while every lease has more than this time left.
+    public static final long CALM_MS = 6_000;
+
     /// The length of the encoded clock in bytes.
     public static final int BYTES = 3 * Long.BYTES;
 

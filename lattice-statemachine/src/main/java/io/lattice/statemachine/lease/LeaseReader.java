@@ -36,12 +36,19 @@ public final class LeaseReader {
 
     /// Returns the status of a lease, or null if the lease does not exist.
     public @Nullable Status find(long lease) {
+        return find(lease, 0);
+    }
+
+    /// Returns the status of a lease as it will be once the lease clock has caught up.
+    ///
+    /// @param restedMs the time for which the leader may have left out ticks
+    public @Nullable Status find(long lease, long restedMs) {
         byte[] stored = view.stored().get(Family.LEASES, KeyCodec.lease(keyspace, lease));
         if (stored == null) {
             return null;
         }
         LeaseRecord record = LeaseRecord.decode(stored);
-        long remainingMs = Math.max(0, record.deadlineMs() - view.leaseClock().nowMs());
+        long remainingMs = Math.max(0, record.deadlineMs() - view.leaseClock().nowMs() - restedMs);
         // The deadline includes an allowance for late clock ticks on top of the TTL.
         long remaining =
                 Math.min(record.ttlSeconds(), TimeUnit.MILLISECONDS.toSeconds(remainingMs));

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// leases, so when many expire together, some wait for later ticks. A renewal of an expired lease
 /// also revokes it.
 ///
-/// Only the apply thread uses this class, except for the `count` methods and [#follow].
+/// Only the apply thread uses this class, except for the `count` methods, [#isCalm] and [#follow].
 public final class Lessor {
     /// Once a log entry's batch is large, leases with at least this many keys are deleted by a
     /// sweep (in steps, before later entries), because one command may revoke thousands of leases.
@@ -61,6 +61,7 @@ public final class Lessor {
     private final Map<Integer, Integer> countByKeyspace = new ConcurrentHashMap<>();
     private final List<LeaseChanges> followers = new CopyOnWriteArrayList<>();
     private volatile int count;
+    private volatile long calmTick = -1;
 
     private Lessor(LeaseKeys keys, SweepLimits limits) {
         this.keys = keys;
@@ -263,6 +264,7 @@ public final class Lessor {
     }
 
     private void store(EntryBatch batch, Lease lease) {
+        calmTick = -1;
         batch.putLease(lease.id().keyspace(), lease.id().id(), lease.record().encode());
         noteChange(batch, lease);
     }
@@ -359,6 +361,9 @@ public final class Lessor {
             left -= 1 + expire(batch, expired);
             expired = left > 0 ? nextWithin(batch, left, after) : null;
         }
+        if (queue.firstExpired(after.nowMs() + LeaseClock.CALM_MS) == null) {
+            calmTick = after.ticks();
+        }
         return true;
     }
 
@@ -378,6 +383,12 @@ public final class Lessor {
     /// Returns whether any lease has expired.
     public boolean hasExpired(LeaseClock clock) {
         return queue.firstExpired(clock.nowMs()) != null;
+    }
+
+    /// Returns whether a clock's last tick has left every lease more than [LeaseClock#CALM_MS], and no
+    /// deadline was set since. After a restart, that is unknown until the next tick. Any thread may call this.
+    public boolean isCalm(LeaseClock clock) {
+        return count > 0 && calmTick == clock.ticks();
     }
 
     /// Releases per-entry state. Call it once the entry has been written to the store or has failed
