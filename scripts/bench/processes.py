@@ -56,17 +56,21 @@ def heap(info):
 
 
 def thread_names(jcmd, pid):
-    """{name with numbers replaced: how many}. The kernel cuts names off after 15 characters; a JVM knows those of its own
-    threads whole."""
-    names = whole_names(_ask(jcmd, pid, "Thread.print")) if jcmd else {}
-    counts = collections.Counter()
+    """{name with numbers replaced: how many}."""
+    return dict(collections.Counter(map(pattern_of, names_by_thread(jcmd, pid).values())))
+
+
+def names_by_thread(jcmd: pathlib.Path | str | None, pid: int) -> dict[int, str]:
+    """The kernel cuts names off after 15 characters; a JVM knows those of its own threads whole."""
+    whole = whole_names(_ask(jcmd, pid, "Thread.print")) if jcmd else {}
+    names = {}
     for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
         try:
             name = (thread / "comm").read_text(encoding="utf-8").strip()
         except OSError:
             continue  # ended meanwhile
-        counts[pattern_of(names.get(int(thread.name), name))] += 1
-    return dict(counts)
+        names[int(thread.name)] = whole.get(int(thread.name), name)
+    return names
 
 
 def whole_names(dump):

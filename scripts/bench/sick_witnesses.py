@@ -7,12 +7,14 @@ import subprocess
 from collections.abc import Iterator, Sequence
 
 import namespaces
+from api_server import TOKEN, Api, running
 from node_process import NodeProcess, wait_until
 from sick_cluster import Member
 
-API = "https://127.0.0.1:6443"
+PORT = 6443
+API = f"https://127.0.0.1:{PORT}"
 OBJECTS = f"{API}/api/v1/namespaces/default/configmaps"
-CURL = ["curl", "-fksN", "-H", "Authorization: Bearer secret", "-H", "Content-Type: application/json"]
+CURL = ["curl", "-fksN", "-H", f"Authorization: Bearer {TOKEN}", "-H", "Content-Type: application/json"]
 
 
 def _urls(members: Sequence[Member]) -> str:
@@ -23,19 +25,9 @@ def _get(url: str) -> str:
     return subprocess.run([*CURL, "-m", "10", url], capture_output=True, text=True, check=False).stdout
 
 
-@contextlib.contextmanager
-def api_server(program: pathlib.Path, members: Sequence[Member], folder: pathlib.Path) -> Iterator[None]:
-    key = folder / "accounts.key"
-    subprocess.run(["openssl", "genrsa", "-out", key, "2048"], capture_output=True, check=True)
-    (folder / "tokens").write_text("secret,admin,1,system:masters\n")
-    options = [f"--etcd-servers={_urls(members)}", "--bind-address=127.0.0.1", f"--cert-dir={folder}/api",
-               f"--advertise-address={namespaces.SUBNET}.254", f"--token-auth-file={folder}/tokens",
-               "--service-cluster-ip-range=10.0.0.0/24", "--service-account-issuer=https://localhost",
-               f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}"]
-    with NodeProcess("the API server", [program, *options], folder / "api-server.log") as server:
-        wait_until([server], "the API server is not ready",
-                   lambda: _get(f"{API}/readyz") and _get(f"{API}/api/v1/namespaces/default"), 120, 1)
-        yield
+def api_server(program: pathlib.Path, members: Sequence[Member],
+               folder: pathlib.Path) -> contextlib.AbstractContextManager[Api]:
+    return running(program, _urls(members), PORT, folder, f"--advertise-address={namespaces.SUBNET}.254")
 
 
 @contextlib.contextmanager
