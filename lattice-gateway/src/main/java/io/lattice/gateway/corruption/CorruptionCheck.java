@@ -157,6 +157,7 @@ public final class CorruptionCheck implements AutoCloseable {
     private @Nullable String difference() throws InterruptedException, ExecutionException {
         long began = System.nanoTime();
         long limit = isLarge() ? SAMPLE_NANOS : START_NANOS;
+        // The short limit applies only after one full part of keys, however slow the node is.
         boolean sampled = false;
         String self = group.view().raftId();
         for (Tenant tenant : tenants.get()) {

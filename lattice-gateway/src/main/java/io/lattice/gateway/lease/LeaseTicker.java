@@ -30,10 +30,9 @@ import org.slf4j.LoggerFactory;
 /// flight.
 ///
 /// A scheduler thread polls whether a tick is due. It polls less often when none can be due, that
-/// is, on a follower, without leases, or while the clock rests.
-/// While expired leases wait to be revoked, it polls again as
-/// soon as a tick is applied. If only key deletions remain, which clients cannot observe, it waits
-/// for the next regular poll so that other commands can run in between.
+/// is, on a follower, without leases, or while the clock rests. While expired leases wait to be
+/// revoked, it polls again as soon as a tick is applied. If only key deletions remain, which clients
+/// cannot observe, it waits for the next regular poll so that other commands can run in between.
 ///
 /// Polls never run on the apply thread, which completes the ticks, because proposing may submit
 /// immediately and submitting may block. An instance is started once and stopped once.
