@@ -34,7 +34,7 @@ def sample(pids: Sequence[int]) -> Sample:
     return found
 
 
-def busiest(jcmd: pathlib.Path, pids: Sequence[int], before: Sample) -> dict[str, int]:
+def busiest(jcmd: pathlib.Path | str | None, pids: Sequence[int], before: Sample) -> dict[str, int]:
     """Returns for each role the most nanoseconds that one thread of any node has used since a sample."""
     after = sample(pids)
     names = {thread: name for pid in pids for thread, name in processes.names_by_thread(jcmd, pid).items()}
