@@ -19,7 +19,6 @@ class Row:
 
     title: str
     unit: str
-    target: str
     etcd: list[float] = dataclasses.field(default_factory=list)
     lattice: list[float] = dataclasses.field(default_factory=list)
 
@@ -49,7 +48,7 @@ def with_spread(values: Sequence[float], unit: str) -> str:
 
 
 def table(rows: Sequence[Row]) -> str:
-    lines = ["| Measurement | etcd | Lattice | Lattice / etcd | Target |", "|---|--:|--:|--:|--:|"]
+    lines = ["| Measurement | etcd | Lattice | Lattice / etcd |", "|---|--:|--:|--:|"]
     lines += [f"| {row.title} | {with_spread(row.etcd, row.unit)} | {with_spread(row.lattice, row.unit)} "
-              f"| {row.ratio():.2f} | {row.target} |" for row in rows]
+              f"| {row.ratio():.2f} |" for row in rows]
     return "\n".join(lines)
