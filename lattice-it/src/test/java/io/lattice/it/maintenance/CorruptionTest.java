@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +52,7 @@ class CorruptionTest {
         TestCluster lattice = CLUSTERS.plain("lattice", new LatticeKind(SETTINGS), 3);
         put(lattice, 0);
         assertThat(get(lattice, ODD)).isEqualTo("v");
+        fill(lattice);
         String odd = Long.toUnsignedString(memberId(lattice));
         lattice.terminate(ODD);
         damage(lattice.node(ODD).directory().resolve("data"));
@@ -73,7 +75,7 @@ class CorruptionTest {
         assertThat(Http.get(lattice.clientUrl(ODD) + "/readyz").statusCode()).isEqualTo(503);
         assertThat(Http.get(lattice.clientUrl(0) + "/readyz").statusCode()).isEqualTo(200);
 
-        // It finds it itself.
+        // It finds it itself, although its store is so large that it compares only a sample.
         lattice.terminate(ODD);
         Path config = lattice.node(ODD).config();
         Files.writeString(
@@ -124,6 +126,23 @@ class CorruptionTest {
                                         .setKey(KEY)
                                         .setValue(ByteString.copyFromUtf8("v"))
                                         .build());
+    }
+
+    /// Writes 70 MB that cannot be compressed, under keys after the damaged one.
+    private static void fill(TestCluster lattice) {
+        Random random = new Random(1);
+        byte[] value = new byte[1_000_000];
+        for (int i = 0; i < 70; i++) {
+            random.nextBytes(value);
+            var _ =
+                    lattice.client(ODD)
+                            .kv(30)
+                            .put(
+                                    PutRequest.newBuilder()
+                                            .setKey(ByteString.copyFromUtf8("large/" + i))
+                                            .setValue(ByteString.copyFrom(value))
+                                            .build());
+        }
     }
 
     private static String get(TestCluster lattice, int node) {
