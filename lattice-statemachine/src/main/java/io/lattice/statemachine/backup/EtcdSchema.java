@@ -74,8 +74,15 @@ final class EtcdSchema {
         return key;
     }
 
+    /// Returns whether a key has the form of a revision. Printable text never has it.
+    static boolean isRevision(byte[] key) {
+        return (key.length == REVISION_BYTES || isDeletion(key))
+                && key[Long.BYTES] == '_'
+                && key[SUB_AT] == 0;
+    }
+
     static Revision revision(byte[] key) throws BoltException {
-        boolean isOne = (key.length == REVISION_BYTES || isDeletion(key)) && key[Long.BYTES] == '_';
+        boolean isOne = isRevision(key);
         long main = isOne ? KeyCodec.getLong(key, 0) : -1;
         long sub = isOne ? KeyCodec.getLong(key, SUB_AT) : -1;
         if (main < 0 || sub < 0 || sub > Integer.MAX_VALUE) {

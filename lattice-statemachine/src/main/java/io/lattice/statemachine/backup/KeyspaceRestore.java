@@ -9,6 +9,7 @@ import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.bbolt.BoltException;
 import io.lattice.statemachine.bbolt.BoltFile;
+import io.lattice.statemachine.bbolt.LeafFilter;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.keyspace.Revision;
@@ -18,7 +19,9 @@ import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +38,6 @@ import java.util.function.LongConsumer;
 /// Every record is validated, because a file whose SHA-256 was not verified may contain anything.
 public final class KeyspaceRestore {
 
-    private final SnapshotFile file;
     private final HistoryWriter writer;
     private final boolean usesCheckpoints;
     private final LongConsumer progress;
@@ -44,12 +46,8 @@ public final class KeyspaceRestore {
     private long records;
     private long leases;
 
-    private KeyspaceRestore(
-            SnapshotFile file,
-            HistoryWriter writer,
-            boolean usesCheckpoints,
-            LongConsumer progress) {
-        this.file = file;
+    private KeyspaceRestore(HistoryWriter writer, boolean usesCheckpoints, LongConsumer progress) {
+
         this.writer = writer;
         this.usesCheckpoints = usesCheckpoints;
         this.progress = progress;
@@ -71,7 +69,7 @@ public final class KeyspaceRestore {
             throws IOException {
         try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults());
                 HistoryWriter writer = new HistoryWriter(store, keyspace)) {
-            return new KeyspaceRestore(file, writer, true, _ -> {}).run(keyspace, bump);
+            return new KeyspaceRestore(writer, true, _ -> {}).restore(file, keyspace, bump);
         }
     }
 
@@ -83,7 +81,7 @@ public final class KeyspaceRestore {
             throws IOException {
         try (RocksStore store = RocksStore.open(directory, StoreOptions.defaults());
                 HistoryWriter writer = new HistoryWriter(store, keyspace)) {
-            var _ = new KeyspaceRestore(file, writer, false, progress).run(keyspace, 0);
+            var _ = new KeyspaceRestore(writer, false, progress).restore(file, keyspace, 0);
         }
     }
 
@@ -117,18 +115,58 @@ public final class KeyspaceRestore {
     public static Loaded load(
             SnapshotFile file, HistoryWriter writer, int keyspace, LongConsumer progress)
             throws IOException {
-        return new KeyspaceRestore(file, writer, true, progress).load(keyspace);
+        return new KeyspaceRestore(writer, true, progress).loadAll(file, keyspace);
+    }
+
+    /// Supplies a snapshot, and may be asked twice.
+    @FunctionalInterface
+    public interface Source {
+        /// Writes the whole snapshot, and throws if it turns out to be damaged.
+        void writeTo(OutputStream out) throws IOException;
+    }
+
+    /// Does what [#load] does while the snapshot arrives, so its history needs no temporary file. If the
+    /// source fails, the writer holds unverified changes, which [HistoryWriter#discard] removes.
+    ///
+    /// @param temporary the path for the rest of the snapshot, or for all of it if its layout is unusual
+    public static Loaded stream(Source source, Path temporary, HistoryWriter writer, int keyspace)
+            throws IOException {
+        KeyspaceRestore restore = new KeyspaceRestore(writer, true, _ -> {});
+        boolean streamed;
+        try (LeafFilter filter =
+                new LeafFilter(temporary, EtcdSchema::isRevision, restore::addRecord)) {
+            source.writeTo(filter);
+            streamed = filter.tookExactly(EtcdSchema.KEY);
+        }
+        if (!streamed) {
+            writer.discard();
+            try (OutputStream out = Files.newOutputStream(temporary)) {
+                source.writeTo(out);
+            }
+        }
+        try (SnapshotFile file = SnapshotFile.open(temporary)) {
+            return streamed
+                    ? restore.loadAfterHistory(file, keyspace)
+                    : load(file, writer, keyspace, _ -> {});
+        } finally {
+            Files.delete(temporary);
+        }
     }
 
     /// The arguments for [HistoryWriter#finish] after a snapshot.
     public record Loaded(Keyspace counters, long droppedUpTo) {}
 
-    private Loaded load(int keyspace) throws IOException {
+    private Loaded loadAll(SnapshotFile file, int keyspace) throws IOException {
+        file.database().read(EtcdSchema.KEY, this::addRecord);
+        return loadAfterHistory(file, keyspace);
+    }
+
+    private Loaded loadAfterHistory(SnapshotFile file, int keyspace) throws IOException {
         BoltFile database = file.database();
         SnapshotFile.Meta meta = file.meta();
         database.read(EtcdSchema.ALARM, (key, _) -> addAlarm(key));
         database.read(EtcdSchema.LEASE, (_, value) -> addLease(value));
-        database.read(EtcdSchema.KEY, this::addRecord);
+
         long revision = Math.max(Revision.EMPTY, Math.max(last.main(), meta.compactRevision()));
         return new Loaded(
                 Keyspace.empty(keyspace)
@@ -139,8 +177,8 @@ public final class KeyspaceRestore {
                 meta.finished());
     }
 
-    private Restored run(int keyspace, long bump) throws IOException {
-        Loaded loaded = load(keyspace);
+    private Restored restore(SnapshotFile file, int keyspace, long bump) throws IOException {
+        Loaded loaded = loadAll(file, keyspace);
         Keyspace counters = raised(loaded.counters, bump);
         writer.finish(counters, loaded.droppedUpTo);
         return new Restored(counters.revision(), records, leases, counters.auth().users().size());

@@ -55,10 +55,10 @@ public final class BoltFile implements AutoCloseable {
                             .formatted(channel.size(), meta.pages, meta.pages * meta.pageBytes));
         }
         new TreeReader(
-                        this,
+                        path,
                         "its buckets",
                         (key, value, isBucket) -> addBucket(key, value, isBucket))
-                .read(meta.root);
+                .read(this, meta.root);
     }
 
     /// Opens a database.
@@ -112,7 +112,7 @@ public final class BoltFile implements AutoCloseable {
         String name = "bucket " + bucket;
         TreeReader reader =
                 new TreeReader(
-                        this,
+                        path,
                         name,
                         (key, value, isBucket) -> {
                             if (isBucket) {
@@ -123,8 +123,14 @@ public final class BoltFile implements AutoCloseable {
         if (found.root == 0) {
             reader.readInline(found.inline);
         } else {
-            reader.read(found.root);
+            reader.read(this, found.root);
         }
+    }
+
+    /// Returns the root page of a bucket, or 0 if it has no page of its own.
+    long root(String bucket) {
+        Bucket found = buckets.get(bucket);
+        return found == null ? 0 : found.root;
     }
 
     private void addBucket(byte[] key, byte[] value, boolean isBucket) throws BoltException {
@@ -234,8 +240,8 @@ public final class BoltFile implements AutoCloseable {
         return true;
     }
 
-    BoltException damaged(String what) {
-        return new BoltException(path + " is damaged: " + what);
+    private BoltException damaged(String what) {
+        return BoltException.damaged(path, what);
     }
 
     @Override

@@ -8,8 +8,7 @@ import java.nio.ByteBuffer;
 /// a time.
 final class Page {
     /// The limit on the heap that one key or value may take.
-    private static final long ENTRY_BYTES_MAX =
-            Math.max(32 << 20, Runtime.getRuntime().maxMemory() / 8);
+    static final long ENTRY_BYTES_MAX = Math.max(32 << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private final ByteBuffer head;
     private final long bytes;
@@ -74,9 +73,9 @@ final class Page {
         return head.getInt(at);
     }
 
-    /// Returns the 64-bit number at a page offset within the element table.
-    long longAt(int at) {
-        return head.getLong(at);
+    /// Returns the page to which an element of a branch leads.
+    long child(int index) {
+        return head.getLong(PageFormat.HEADER_BYTES + index * PageFormat.ELEMENT_BYTES + 8);
     }
 
     /// Reads a part of the page.

@@ -7,14 +7,15 @@ import static io.lattice.statemachine.bbolt.PageFormat.LEAF;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Arrays;
 
 /// Traverses the B+tree of one bbolt bucket in key order, and validates each page that it reads.
 final class TreeReader {
     /// The limit on the tree depth. No valid file can reach it.
-    private static final int DEPTH_MAX = 64;
+    static final int DEPTH_MAX = 64;
 
-    private final BoltFile file;
+    private final Path path;
     private final String of;
     private final Elements sink;
     private byte[] last = new byte[0];
@@ -29,33 +30,33 @@ final class TreeReader {
     /// Creates a reader for one bucket.
     ///
     /// @param of a description of the bucket for error messages
-    TreeReader(BoltFile file, String of, Elements sink) {
-        this.file = file;
+    TreeReader(Path path, String of, Elements sink) {
+        this.path = path;
         this.of = of;
         this.sink = sink;
     }
 
-    void read(long root) throws IOException {
+    void read(BoltFile file, long root) throws IOException {
         Page page = file.page(root, BRANCH | LEAF, of);
         if (page.count() > 0) {
-            read(page, "page " + root, 0);
+            read(file, page, "page " + root, 0);
         }
     }
 
-    /// Reads a leaf that is stored in its bucket's entry.
+    /// Reads a leaf that is in memory, such as one that is stored in its bucket's entry.
     void readInline(ByteBuffer leaf) throws IOException {
         if (leaf.capacity() < HEADER_BYTES || !Page.of(leaf).isLeaf()) {
-            throw file.damaged(of + " has neither pages nor a leaf of its own");
+            throw damaged(of + " has neither pages nor a leaf of its own");
         }
         readLeaf(Page.of(leaf), "the leaf of " + of);
     }
 
-    private void read(Page page, String name, int depth) throws IOException {
+    private void read(BoltFile file, Page page, String name, int depth) throws IOException {
         if (page.count() == 0) {
-            throw file.damaged(name + ", in the midst of " + of + ", is empty");
+            throw damaged(name + ", in the midst of " + of + ", is empty");
         }
         if (depth > DEPTH_MAX) {
-            throw file.damaged(of + " has pages that lead in circles");
+            throw damaged(of + " has pages that lead in circles");
         }
         if (page.isLeaf()) {
             readLeaf(page, name);
@@ -64,22 +65,22 @@ final class TreeReader {
         long room = room(page, name);
         for (int i = 0; i < page.count(); i++) {
             int element = element(i);
-            long child = page.longAt(element + 8);
+            long child = page.child(i);
             byte[] first =
                     bytes(page, element, page.intAt(element), 0, page.intAt(element + 4), name);
             room = roomBehind(room, first.length, name);
             Page below = file.page(child, BRANCH | LEAF, name);
             if (begun && Arrays.compareUnsigned(last, first) >= 0) {
-                throw file.damaged("the keys in " + name + " don't ascend");
+                throw damaged("the keys in " + name + " don't ascend");
             }
-            read(below, "page " + child, depth + 1);
+            read(file, below, "page " + child, depth + 1);
         }
     }
 
     /// Returns the number of bytes that a page has available for keys and values.
     private long room(Page page, String name) throws BoltException {
         if (page.isOverfull()) {
-            throw file.damaged(name + " has more entries than room: " + page.count());
+            throw damaged(name + " has more entries than room: " + page.count());
         }
         return page.bytes() - HEADER_BYTES - (long) page.count() * ELEMENT_BYTES;
     }
@@ -88,7 +89,7 @@ final class TreeReader {
     /// small file could otherwise yield any amount of data.
     private long roomBehind(long room, long bytes, String name) throws BoltException {
         if (bytes > room) {
-            throw file.damaged("the entries of " + name + " overlap");
+            throw damaged("the entries of " + name + " overlap");
         }
         return room - bytes;
     }
@@ -104,7 +105,7 @@ final class TreeReader {
             byte[] value = bytes(page, element, offset, keyBytes, page.intAt(element + 12), name);
             room = roomBehind(room, (long) key.length + value.length, name);
             if (begun && Arrays.compareUnsigned(last, key) >= 0) {
-                throw file.damaged("the keys in " + name + " don't ascend");
+                throw damaged("the keys in " + name + " don't ascend");
             }
             last = key;
             begun = true;
@@ -125,10 +126,14 @@ final class TreeReader {
         long from = element + (offset & 0xffff_ffffL) + (skipped & 0xffff_ffffL);
         long bytes = length & 0xffff_ffffL;
         if (from + bytes > page.bytes()) {
-            throw file.damaged(
+            throw damaged(
                     "an entry of %s ends at byte %d of %d"
                             .formatted(name, from + bytes, page.bytes()));
         }
         return page.read(from, bytes);
+    }
+
+    private BoltException damaged(String what) {
+        return BoltException.damaged(path, what);
     }
 }

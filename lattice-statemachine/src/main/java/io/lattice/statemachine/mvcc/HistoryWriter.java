@@ -183,6 +183,23 @@ public final class HistoryWriter implements AutoCloseable {
         events.publish();
     }
 
+    /// Removes everything that was added, so that the history can begin again.
+    public void discard() {
+        publish();
+        byte[] lower = KeyCodec.keyspaceStart(keyspace);
+        byte[] upper = KeyCodec.keyspaceEnd(keyspace);
+        for (Family family : Family.values()) {
+            buffer.deleteRange(family, lower, upper);
+        }
+        endBatch();
+        store.flush();
+        store.reclaim(lower, upper);
+        outOfLine = false;
+        compacted = Revision.NEVER_COMPACTED;
+        keptBytes = 0;
+        addedBytes = 0;
+    }
+
     /// Calls [#compact] if the keyspace may have doubled since the last time. The total work is then
     /// proportional to what is written.
     public void compactIfGrown(long revision, long droppedUpTo) {

@@ -6,7 +6,6 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
-import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Provenance;
@@ -17,7 +16,6 @@ import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.statemachine.backup.KeyspaceRestore;
-import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.HistoryWriter;
@@ -27,8 +25,6 @@ import io.lattice.statemachine.transfer.HistoryReplay;
 import io.lattice.statemachine.transfer.HistorySink;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -190,7 +186,7 @@ public final class Restore {
 
     /// Adds the tenant to a store that is not serving.
     ///
-    /// @param snapshot the path for a temporary file with the size of the tenant's data
+    /// @param snapshot the path for a temporary file
     /// @param readable the oldest revision that must not be compacted
     /// @param bump the amount by which to raise the revision
     Result into(RocksStore database, Path snapshot, long readable, long bump, Progress progress)
@@ -229,14 +225,9 @@ public final class Restore {
             long bump,
             Progress progress)
             throws IOException {
-        Downloaded downloaded = download(objects, snapshot, readable, progress);
+        Downloaded downloaded = download(writer, objects, snapshot, readable, progress);
         Plan plan = downloaded.plan;
-        KeyspaceRestore.Loaded loaded;
-        try (SnapshotFile file = SnapshotFile.open(snapshot)) {
-            progress.begin("loading " + timeline.id().tenant(), Files.size(snapshot));
-            loaded = KeyspaceRestore.load(file, writer, keyspace(), progress::advance);
-        }
-        Files.delete(snapshot);
+        KeyspaceRestore.Loaded loaded = downloaded.loaded;
         if (loaded.counters().revision() != plan.base.revision()) {
             throw new IOException(
                     "%s holds revision %d"
@@ -295,26 +286,30 @@ public final class Restore {
         return mark;
     }
 
-    /// A plan whose base is verified.
+    /// A plan whose base is verified and loaded.
     ///
     /// @param usable the timeline without the bases that were found damaged
     /// @param intended the base that the plan had at first
-    private record Downloaded(Plan plan, Link link, Timeline usable, ObjectName.Base intended) {}
+    private record Downloaded(
+            Plan plan,
+            KeyspaceRestore.Loaded loaded,
+            Link link,
+            Timeline usable,
+            ObjectName.Base intended) {}
 
-    private Downloaded download(Prefetch objects, Path snapshot, long readable, Progress progress)
+    private Downloaded download(
+            HistoryWriter writer, Prefetch objects, Path snapshot, long readable, Progress progress)
             throws IOException {
         Timeline usable = timeline;
         Plan plan = plan(usable, readable);
         ObjectName.Base intended = plan.base;
         BadObjectException first = null;
         while (true) {
-            progress.begin(
-                    "reading the base of " + timeline.id().tenant(),
-                    timeline.bytes(List.of(plan.base)));
-            try (OutputStream out = Files.newOutputStream(snapshot)) {
-                InputStream object = progress.counting(objects.open(timeline.id().path(plan.base)));
-                return new Downloaded(
-                        plan, Bases.read(object, timeline.id(), plan.base, out), usable, intended);
+            BaseSource base = new BaseSource(objects, timeline, plan.base, progress);
+            try {
+                KeyspaceRestore.Loaded loaded =
+                        KeyspaceRestore.stream(base, snapshot, writer, keyspace());
+                return new Downloaded(plan, loaded, base.link(), usable, intended);
             } catch (BadObjectException e) {
                 first = first == null ? e : first;
                 usable = usable.without(List.of(plan.base));
@@ -323,6 +318,7 @@ public final class Restore {
                 throw new Points(store, usable).unrestorable(first, point.revision());
             }
             progress.warn(first.getMessage() + "; an earlier base is used");
+            writer.discard();
             plan = plan(usable, readable);
         }
     }

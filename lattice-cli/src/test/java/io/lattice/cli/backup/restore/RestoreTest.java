@@ -24,7 +24,10 @@ import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.query.QueryExecutor;
+import io.lattice.statemachine.storage.Cursor;
+import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.KeyCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -315,6 +318,48 @@ class RestoreTest {
                 .hasMessageContaining("base")
                 .hasMessageContaining("Nothing in timeline");
         assertThat(problems()).isNotEmpty();
+    }
+
+    @Test
+    void nothingRemainsOfABaseThatTurnsOutToBeDamagedAtItsEnd() throws IOException {
+        putAt(0);
+        backup.base();
+        grant(1, 600);
+        for (int i = 0; i < 40; i++) {
+            backup.driver.apply(
+                    command(
+                            put("k" + i % 2, "v".repeat(100_000 + i)).toBuilder()
+                                    .setLease(i % 2)
+                                    .build()));
+        }
+        ObjectName damaged = backup.base();
+        List<ByteString> expected = restoredRecords();
+
+        Damage.CUT.apply(backup.file(damaged), backup.file(damaged));
+
+        assertThat(restoredRecords()).isEqualTo(expected);
+    }
+
+    private List<ByteString> restoredRecords() throws IOException {
+        List<ByteString> records = new ArrayList<>();
+        try (ScratchCopy copy = backup.restore(LATEST)) {
+            for (Family family :
+                    List.of(Family.CURRENT, Family.VERSIONS, Family.EVENTS, Family.LEASE_KEYS)) {
+                try (Cursor cursor =
+                        copy.view()
+                                .stored()
+                                .cursor(
+                                        family,
+                                        KeyCodec.keyspaceStart(KEYSPACE),
+                                        KeyCodec.keyspaceEnd(KEYSPACE))) {
+                    for (; cursor.valid(); cursor.next()) {
+                        records.add(ByteString.copyFrom(cursor.key()));
+                        records.add(ByteString.copyFrom(cursor.value()));
+                    }
+                }
+            }
+        }
+        return records;
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Upload;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.raft.OnDemandThread;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -17,7 +18,6 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.zip.CRC32;
 
 /// Writes and reads bases. A base is a gzipped snapshot in etcd's format, so `gunzip` and `etcdutl`
@@ -156,9 +156,7 @@ public final class Bases {
             return false;
         }
         // Hashing may take as long as inflating and writing together, so it runs beside them.
-        try (ExecutorService hasher =
-                Executors.newSingleThreadExecutor(
-                        Thread.ofPlatform().name("lattice-hasher").daemon().factory())) {
+        try (ExecutorService hasher = OnDemandThread.named("lattice-hasher")) {
             CompletableFuture<?> hashing = CompletableFuture.completedFuture(null);
             while (true) {
                 // The buffer begins with the last bytes that were read, which may be the hash.
@@ -166,8 +164,12 @@ public final class Bases {
                 int read = in.readNBytes(chunk, HASH_BYTES, CHUNK_BYTES);
                 out.write(chunk, 0, read);
                 hashing.join();
-                if (read == 0) {
-                    break;
+                if (read < CHUNK_BYTES) {
+                    // The last chunk is hashed here, so a small base starts no thread.
+                    hash(sha256, chunk, read);
+                    out.write(chunk, read, HASH_BYTES);
+                    return Arrays.equals(
+                            sha256.digest(), Arrays.copyOfRange(chunk, read, read + HASH_BYTES));
                 }
                 hashing = CompletableFuture.runAsync(() -> hash(sha256, chunk, read), hasher);
                 buffer = spare;
@@ -175,8 +177,6 @@ public final class Bases {
                 System.arraycopy(chunk, read, buffer, 0, HASH_BYTES);
             }
         }
-        out.write(buffer, 0, HASH_BYTES);
-        return Arrays.equals(sha256.digest(), Arrays.copyOf(buffer, HASH_BYTES));
     }
 
     /// Hashes in many small calls, because the JVM uses its fastest code only once their caller is compiled.
