@@ -83,6 +83,8 @@ func (c *Change) add(ctx context.Context) error {
 		c.killing(started),
 		c.storing(int64(c.share*float64(c.ballast.Bytes))),
 		c.killing(fetching),
+		// A node that already serves another group relays reads of the ballast while it still fetches it.
+		c.storing(c.ballast.Bytes),
 		c.repeating("fetch the data", c.servesBallast),
 		c.repeating("catch up", c.reachesCurrentRevision()),
 		c.killing(caughtUp))
