@@ -26,9 +26,11 @@ import io.lattice.statemachine.transfer.HistorySink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Restores one tenant to one point of its backup. It loads the nearest base, and replays the
@@ -303,7 +305,7 @@ public final class Restore {
         Timeline usable = timeline;
         Plan plan = plan(usable, readable);
         ObjectName.Base intended = plan.base;
-        BadObjectException first = null;
+        List<BadObjectException> damages = new ArrayList<>();
         while (true) {
             BaseSource base = new BaseSource(objects, timeline, plan.base, progress);
             try {
@@ -311,13 +313,18 @@ public final class Restore {
                         KeyspaceRestore.stream(base, snapshot, writer, keyspace());
                 return new Downloaded(plan, loaded, base.link(), usable, intended);
             } catch (BadObjectException e) {
-                first = first == null ? e : first;
+                damages.add(e);
                 usable = usable.without(List.of(plan.base));
             }
             if (usable.restorable().stream().noneMatch(point::isIn)) {
-                throw new Points(store, usable).unrestorable(first, point.revision());
+                String all =
+                        damages.stream()
+                                .map(e -> String.valueOf(e.getMessage()))
+                                .collect(Collectors.joining("; "));
+                throw new Points(store, usable)
+                        .unrestorable(all, point.revision(), damages.getFirst());
             }
-            progress.warn(first.getMessage() + "; an earlier base is used");
+            progress.warn(damages.getLast().getMessage() + "; an earlier base is used");
             writer.discard();
             plan = plan(usable, readable);
         }

@@ -363,6 +363,19 @@ class RestoreTest {
     }
 
     @Test
+    void everyDamagedBaseIsNamed() throws IOException {
+        putAt(0);
+        ObjectName first = backup.base();
+        putAt(10);
+        ObjectName second = backup.base();
+        Damage.CUT.apply(backup.file(first), backup.file(first));
+        Damage.CUT.apply(backup.file(second), backup.file(second));
+
+        assertThatThrownBy(() -> restored(LATEST))
+                .hasMessageContainingAll(first.toString(), second.toString());
+    }
+
+    @Test
     void aFailedRestoreLeavesNothingAndAKilledOneCanBeRepeated() throws IOException {
         putAt(0);
         backup.base();
