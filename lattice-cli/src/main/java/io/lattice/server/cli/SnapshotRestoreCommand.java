@@ -7,6 +7,7 @@ import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.backup.UnappliedWrites;
+import io.lattice.statemachine.backup.UnfinishedRestore;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -167,7 +168,11 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             throw new IOException(option + ": " + directory + " is not a directory");
         }
         try (Stream<Path> entries = Files.list(directory)) {
-            var first = entries.filter(entry -> !entry.endsWith("lost+found")).findFirst();
+            var first =
+                    entries.filter(entry ->
+                                    !entry.endsWith("lost+found")
+                                            && !entry.endsWith(UnfinishedRestore.OF_SNAPSHOT))
+                            .findFirst();
             if (first.isPresent()) {
                 throw new IOException(
                         "%s: found %s in %s; allowed an empty directory or a new one"

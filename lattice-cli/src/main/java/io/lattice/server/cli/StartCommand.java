@@ -1,9 +1,11 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.backup.UnfinishedRestore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -119,7 +121,8 @@ final class StartCommand implements Callable<Integer> {
         if (dataDirectory != null) {
             overrides.put("paths.data_dir", dataDirectory.resolve("data").toString());
             overrides.put("paths.wal_dir", dataDirectory.resolve("wal").toString());
-            RestoredState.moveInto(dataDirectory, dataDirectory.resolve("data"));
+            UnfinishedRestore.requireNone(dataDirectory, dataDirectory.resolve("data"));
+            RestoredState.moveInto(dataDirectory, dataDirectory.resolve("data"), SeenNames.FILE);
         }
         LatticeConfig config =
                 ConfigLoader.load(

@@ -3,6 +3,7 @@ package io.lattice.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.gateway.wire.HostPort;
+import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -31,6 +32,20 @@ class CommandLineTest {
     private Map<String, String> environment = Map.of();
 
     @TempDir Path directory;
+
+    @Test
+    void aDevelopmentNodeGetsAllGroupsOfARestore() throws IOException {
+        List<String> restored = List.of("restored", "restored-g2.group", SeenNames.FILE);
+        for (String name : restored) {
+            Files.createFile(directory.resolve(name));
+        }
+
+        var _ = run("start", "--dev", "--data-dir", directory.toString());
+
+        assertThat(started).hasSize(1);
+        assertThat(restored)
+                .allSatisfy(name -> assertThat(directory.resolve("data/" + name)).exists());
+    }
 
     @Test
     void versionNamesWhatItIsBuiltFromAndRunsOn() {

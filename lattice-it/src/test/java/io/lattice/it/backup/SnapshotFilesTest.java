@@ -63,7 +63,7 @@ class SnapshotFilesTest {
     private static TestCluster lattice;
 
     @BeforeAll
-    static void restoreOnBothNodes() {
+    static void restoreOnBothNodes() throws IOException {
         etcd = CLUSTERS.plain("etcd", new EtcdKind(false), 1);
         fill(etcd.client(0), LEASE);
         addUsers(Etcdctl.of(etcd, 0));
@@ -72,6 +72,8 @@ class SnapshotFilesTest {
                 CLUSTERS.prepare(
                         TestCluster.Plan.plain(
                                 new LatticeKind(), 2, CLUSTERS.directory("lattice")));
+        // A killed restore has left this on one node.
+        Files.createDirectories(Path.of(data(lattice, 0), "restored.tmp", "db"));
         for (int i = 0; i < lattice.size(); i++) {
             lattice("snapshot", "restore", saved.toString(), "--data-dir", data(lattice, i))
                     .orThrow();

@@ -3,9 +3,11 @@ package io.lattice.server.etcdflags;
 import io.lattice.gateway.wire.MemberNames;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.files.TextFiles;
+import io.lattice.server.catalog.SeenNames;
 import io.lattice.statemachine.backup.EtcdDirectory;
 import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.backup.UnfinishedRestore;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -167,6 +169,7 @@ public final class InitialMembers {
     /// Moves the output of `lattice snapshot restore` into the member's store, and saves the members
     /// that came with it. Must be called before the member starts with that data.
     public static void takeRestored(Path folder) throws IOException {
+        UnfinishedRestore.requireNone(folder, DataFolder.store(folder));
         Path restored = folder.resolve(RestoredState.FOLDER);
         if (!Files.exists(restored)) {
             return;
@@ -177,7 +180,7 @@ public final class InitialMembers {
                 write(DataFolder.home(folder), name, Files.readString(restored.resolve(name)));
             }
         }
-        RestoredState.moveInto(folder, DataFolder.store(folder));
+        RestoredState.moveInto(folder, DataFolder.store(folder), SeenNames.FILE);
     }
 
     /// Saves the members and token for later starts. Called once the member owns the data. If

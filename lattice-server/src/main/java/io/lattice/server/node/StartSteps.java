@@ -20,6 +20,7 @@ import io.lattice.server.backup.shipping.ErasureMarker;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.placement.ErasureRecorder;
+import io.lattice.statemachine.backup.UnfinishedRestore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.util.List;
@@ -45,6 +46,7 @@ final class StartSteps {
     /// @param responses creates the budget for the responses that clients have not read yet
     NodeParts run(ClientSockets sockets, Function<Pool, ResponseMemory> responses)
             throws IOException, InterruptedException {
+        UnfinishedRestore.requireNone(config.paths().dataDir(), config.paths().dataDir());
         TlsReloader certificates = rollback.add(new TlsReloader(TlsReloader.INTERVAL));
         PortTls clientTls = ClientPortMapping.tls(config, certificates);
         NodeTls peerTls = loadPeerTls(certificates);

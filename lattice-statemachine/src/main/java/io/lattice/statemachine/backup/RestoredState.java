@@ -37,7 +37,7 @@ public final class RestoredState {
     /// The folder in the data directory where the restored state waits.
     public static final String FOLDER = "restored";
 
-    private static final String UNFINISHED = ".tmp";
+    static final String UNFINISHED = ".tmp";
     private static final String GROUP_SUFFIX = ".group";
     private static final String ORIGIN = "ORIGIN";
     private static final String TERM = "TERM";
@@ -207,14 +207,25 @@ public final class RestoredState {
         return next.build();
     }
 
-    /// Moves the output of `lattice snapshot restore` into a data directory, if there is any.
+    /// Moves the output of a restore into a data directory, if there is any. The first group's state moves last, so
+    /// the next call completes an interrupted one.
     ///
-    /// @param directory the directory into which the snapshot was restored
-    public static void moveInto(Path directory, Path dataDirectory) throws IOException {
-        if (Files.exists(directory.resolve(FOLDER))) {
-            FileTrees.createPrivateDirectory(dataDirectory);
-            Files.move(directory.resolve(FOLDER), dataDirectory.resolve(FOLDER));
+    /// @param directory the directory into which the snapshot or the backup was restored
+    /// @param companion the name of a file that a restore may have left beside the states
+    public static void moveInto(Path directory, Path dataDirectory, String companion)
+            throws IOException {
+        if (!Files.exists(directory.resolve(FOLDER))) {
+            return;
         }
+        FileTrees.createPrivateDirectory(dataDirectory);
+        for (Path entry : FileTrees.list(directory)) {
+            String name = String.valueOf(entry.getFileName());
+            if (name.equals(companion) || (isFolderOfRestore(name) && !name.equals(FOLDER))) {
+                Files.move(entry, dataDirectory.resolve(name));
+            }
+        }
+        FileTrees.sync(dataDirectory);
+        Files.move(directory.resolve(FOLDER), dataDirectory.resolve(FOLDER));
     }
 
     /// Returns the identifier of the state that [KeyspaceRestore] builds from a snapshot with the

@@ -8,6 +8,7 @@ import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.backup.UnfinishedRestore;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// own store. All are built aside, and are moved into place only when the last is complete.
 public final class DataDirectory {
 
-    private static final String STAGING = "restoring.tmp";
+    private static final String STAGING = UnfinishedRestore.OF_BACKUP;
 
     private DataDirectory() {}
 

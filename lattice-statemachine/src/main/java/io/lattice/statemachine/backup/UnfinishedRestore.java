@@ -1,0 +1,35 @@
+package io.lattice.statemachine.backup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Recognizes a directory whose restore is still running or was killed. A node must not start on it, because it
+/// would serve an empty store, or leave files that keep the restore from being repeated.
+public final class UnfinishedRestore {
+    /// The folder in which the restore of a backup builds its groups.
+    public static final String OF_BACKUP = "restoring.tmp";
+
+    /// The folder in which the restore of a snapshot builds its store.
+    public static final String OF_SNAPSHOT = RestoredState.FOLDER + RestoredState.UNFINISHED;
+
+    private UnfinishedRestore() {}
+
+    /// Throws if a directory holds an unfinished restore. A node that has run before may go on, because it
+    /// uses such a folder itself when it discards a restored state.
+    ///
+    /// @param dataDirectory the node's data directory, which is that directory or lies below it
+    public static void requireNone(Path directory, Path dataDirectory) throws IOException {
+        if (Files.exists(dataDirectory.resolve("IDENTITY"))) {
+            return;
+        }
+        for (String name : List.of(OF_BACKUP, OF_SNAPSHOT)) {
+            if (Files.exists(directory.resolve(name))) {
+                throw new IOException(
+                        "found an unfinished restore in %s; allowed a finished one. Wait for the restore, or run it again if it was interrupted"
+                                .formatted(directory.resolve(name)));
+            }
+        }
+    }
+}
