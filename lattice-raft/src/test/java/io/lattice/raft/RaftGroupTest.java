@@ -90,6 +90,16 @@ class RaftGroupTest {
 
     @Test
     void leadershipIsHandedOverWhileWritesGoOn() throws Exception {
+        // A handover may end before the first put, or leave its only put with an unknown outcome.
+        int acknowledged = 0;
+        for (int round = 0; round < 5 && acknowledged == 0; round++) {
+            acknowledged = handOverWhileWriting("k" + round + "-");
+        }
+        assertThat(acknowledged).isPositive();
+    }
+
+    /// Returns the number of acknowledged puts that began during the handover.
+    private int handOverWhileWriting(String prefix) throws Exception {
         TestNode old = nodes.awaitLeader();
         TestNode next = follower();
         List<CompletableFuture<Long>> puts = new ArrayList<>();
@@ -98,7 +108,7 @@ class RaftGroupTest {
         CompletableFuture<?> transfer =
                 old.handle().transferLeadership(next.handle().view().raftId());
         while (!transfer.isDone()) {
-            CompletableFuture<Long> put = next.putAsync("k" + puts.size(), "v");
+            CompletableFuture<Long> put = next.putAsync(prefix + puts.size(), "v");
             puts.add(put);
             await().atMost(LIMIT).until(() -> put.isDone() || transfer.isDone());
         }
@@ -109,14 +119,14 @@ class RaftGroupTest {
         for (int i = 0; i < puts.size(); i++) {
             if (succeeds(puts.get(i))) {
                 acknowledged++;
-                assertThat(old.get("k" + i)).isEqualTo("v");
+                assertThat(old.get(prefix + i)).isEqualTo("v");
             }
         }
-        assertThat(acknowledged).isPositive();
         old.put("b", "2");
         assertThat(next.get("b")).isEqualTo("2");
         awaitSameContent();
         nodes.assertNothingFatal();
+        return acknowledged;
     }
 
     @Test
