@@ -28,8 +28,9 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A member whose data was changed behind its back.
 @Tag("faults")
@@ -47,12 +48,18 @@ class CorruptionTest {
             corruption_check_at_start = false
             """;
 
-    @Test
-    void aMemberThatDiffersIsFoundAndKeptFromServingUntilItHasTheOthersCopy() throws IOException {
-        TestCluster lattice = CLUSTERS.plain("lattice", new LatticeKind(SETTINGS), 3);
+    /// At its start, a member with a large store compares only a sample.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMemberThatDiffersIsFoundAndKeptFromServingUntilItHasTheOthersCopy(boolean large)
+            throws IOException {
+        TestCluster lattice =
+                CLUSTERS.plain(large ? "large" : "small", new LatticeKind(SETTINGS), 3);
         put(lattice, 0);
         assertThat(get(lattice, ODD)).isEqualTo("v");
-        fill(lattice);
+        if (large) {
+            fill(lattice);
+        }
         String odd = Long.toUnsignedString(memberId(lattice));
         lattice.terminate(ODD);
         damage(lattice.node(ODD).directory().resolve("data"));
@@ -75,7 +82,7 @@ class CorruptionTest {
         assertThat(Http.get(lattice.clientUrl(ODD) + "/readyz").statusCode()).isEqualTo(503);
         assertThat(Http.get(lattice.clientUrl(0) + "/readyz").statusCode()).isEqualTo(200);
 
-        // It finds it itself, although its store is so large that it compares only a sample.
+        // It finds it itself.
         lattice.terminate(ODD);
         Path config = lattice.node(ODD).config();
         Files.writeString(
@@ -103,6 +110,7 @@ class CorruptionTest {
         assertThat(lattice.client(ODD).hashKv(0).getHash())
                 .isEqualTo(lattice.client(0).hashKv(0).getHash());
         assertThat(hash(lattice, ODD)).isEqualTo(hash(lattice, 0));
+        lattice.close();
     }
 
     private static Etcdctl etcdctl(TestCluster lattice) {
