@@ -75,7 +75,12 @@ final class Page {
 
     /// Returns the page to which an element of a branch leads.
     long child(int index) {
-        return head.getLong(PageFormat.HEADER_BYTES + index * PageFormat.ELEMENT_BYTES + 8);
+        return head.getLong(element(index) + 8);
+    }
+
+    /// Returns the offset of an element within its page.
+    static int element(int index) {
+        return PageFormat.HEADER_BYTES + index * PageFormat.ELEMENT_BYTES;
     }
 
     /// Reads a part of the page.

@@ -64,7 +64,7 @@ final class TreeReader {
         }
         long room = room(page, name);
         for (int i = 0; i < page.count(); i++) {
-            int element = element(i);
+            int element = Page.element(i);
             long child = page.child(i);
             byte[] first =
                     bytes(page, element, page.intAt(element), 0, page.intAt(element + 4), name);
@@ -97,7 +97,7 @@ final class TreeReader {
     private void readLeaf(Page page, String name) throws IOException {
         long room = room(page, name);
         for (int i = 0; i < page.count(); i++) {
-            int element = element(i);
+            int element = Page.element(i);
             int flags = page.intAt(element);
             int offset = page.intAt(element + 4);
             int keyBytes = page.intAt(element + 8);
@@ -111,10 +111,6 @@ final class TreeReader {
             begun = true;
             sink.accept(key, value, (flags & PageFormat.BUCKET) != 0);
         }
-    }
-
-    private static int element(int index) {
-        return HEADER_BYTES + index * ELEMENT_BYTES;
     }
 
     /// Reads the key or the value of an element.
