@@ -1,21 +1,18 @@
 package io.lattice.server.cli;
 
 import com.google.protobuf.ByteString;
+import io.lattice.cli.backup.restore.RestoreClaim;
 import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.backup.UnappliedWrites;
-import io.lattice.statemachine.backup.UnfinishedRestore;
-import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -97,18 +94,16 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         }
         member.check(spec);
         Path dataDirectory = directory == null ? member.dataDirectory() : directory;
-        requireEmpty("--data-dir", dataDirectory);
         if (walDirectory != null) {
-            requireEmpty("--wal-dir", walDirectory);
+            RestoreClaim.requireUsable("--wal-dir", walDirectory);
         }
-        boolean existed = Files.exists(dataDirectory);
-        boolean done = false;
-        try (SnapshotFile file = SnapshotFile.open(path)) {
+        try (RestoreClaim claim = RestoreClaim.take(dataDirectory);
+                SnapshotFile file = SnapshotFile.open(path)) {
             boolean mayLackWrites = !file.hasDigest() && !UnappliedWrites.requireNone(file);
             int keyspace = StandaloneManifest.keyspace(tenant);
             String origin = RestoredState.origin(file.digest(!skipHashCheck), keyspace, bump);
             SortedMap<String, ByteString> catalog = SnapshotAccess.restored(file.catalog(), tenant);
-            FileTrees.createPrivateDirectory(dataDirectory);
+
             KeyspaceRestore.Restored restored =
                     RestoredState.make(
                             dataDirectory,
@@ -122,7 +117,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                                 member.leaveBeside(database);
                                 return made;
                             });
-            done = true;
+            claim.finish();
             report(restored, dataDirectory);
             if (!catalog.isEmpty()) {
                 spec.commandLine()
@@ -132,10 +127,6 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             }
             if (mayLackWrites) {
                 warnOfUncheckedLog();
-            }
-        } finally {
-            if (!done && !existed) {
-                Files.deleteIfExists(dataDirectory);
             }
         }
         return Main.DONE;
@@ -158,26 +149,5 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 .printf(
                         "lattice: warning: found no write-ahead log beside %s. Unless its etcd was stopped cleanly, the newest acknowledged writes are missing. Keep etcd's directories until you have checked that.%n",
                         path);
-    }
-
-    private static void requireEmpty(String option, Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        if (!Files.isDirectory(directory)) {
-            throw new IOException(option + ": " + directory + " is not a directory");
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            var first =
-                    entries.filter(entry ->
-                                    !entry.endsWith("lost+found")
-                                            && !entry.endsWith(UnfinishedRestore.OF_SNAPSHOT))
-                            .findFirst();
-            if (first.isPresent()) {
-                throw new IOException(
-                        "%s: found %s in %s; allowed an empty directory or a new one"
-                                .formatted(option, first.get().getFileName(), directory));
-            }
-        }
     }
 }

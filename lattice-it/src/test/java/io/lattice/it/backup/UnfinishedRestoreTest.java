@@ -6,12 +6,16 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.Tools;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +25,54 @@ class UnfinishedRestoreTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @TempDir Path directory;
+
+    @Test
+    void aRunningRestoreKeepsOthersOutAndAKilledOneKeepsTheNodeOut() throws Exception {
+        Path data = directory.resolve("node");
+        String into = "--data-dir=" + data;
+        // The restore waits for this bucket, which never responds.
+        try (ServerSocket bucket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            bucket.setSoTimeout((int) LIMIT.toMillis());
+            ProcessBuilder builder =
+                    new ProcessBuilder(
+                            lattice(
+                                    "backup",
+                                    "restore",
+                                    "--from=s3://bucket/prefix",
+                                    "--s3-endpoint=http://127.0.0.1:" + bucket.getLocalPort(),
+                                    into));
+            builder.environment()
+                    .putAll(
+                            Map.of(
+                                    "AWS_REGION",
+                                    "us-east-1",
+                                    "AWS_ACCESS_KEY_ID",
+                                    "id",
+                                    "AWS_SECRET_ACCESS_KEY",
+                                    "secret"));
+            Process restore = builder.start();
+            try (var _ = bucket.accept()) {
+                assertThat(output("snapshot", "restore", "absent.db", into))
+                        .contains("found another restore into " + data);
+                restore.destroyForcibly().waitFor();
+            } finally {
+                restore.destroyForcibly();
+            }
+        }
+
+        assertThat(output("snapshot", "restore", "absent.db", into)).contains("absent.db");
+        assertThat(output("start", "--dev", "--base-port=" + Ports.free(), into))
+                .contains("found an unfinished restore");
+    }
+
+    private static List<String> lattice(String... arguments) {
+        return Stream.concat(Tools.lattice().stream(), Stream.of(arguments)).toList();
+    }
+
+    private static String output(String... arguments) {
+        Command.Result result = Command.run(LIMIT, lattice(arguments));
+        return result.out() + result.err();
+    }
 
     @ParameterizedTest
     @CsvSource({

@@ -171,7 +171,7 @@ public final class InitialMembers {
     public static void takeRestored(Path folder) throws IOException {
         UnfinishedRestore.requireNone(folder, DataFolder.store(folder));
         Path restored = folder.resolve(RestoredState.FOLDER);
-        if (!Files.exists(restored)) {
+        if (RestoredState.foldersIn(folder).isEmpty()) {
             return;
         }
         DataFolder.mark(folder);

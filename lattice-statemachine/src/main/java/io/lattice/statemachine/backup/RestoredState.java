@@ -15,8 +15,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -207,25 +210,35 @@ public final class RestoredState {
         return next.build();
     }
 
-    /// Moves the output of a restore into a data directory, if there is any. The first group's state moves last, so
-    /// the next call completes an interrupted one.
+    /// Returns the folders that a finished restore has left in a directory. The first group's is the last.
+    public static List<Path> foldersIn(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        return FileTrees.list(directory).stream()
+                .filter(entry -> isFolderOfRestore(String.valueOf(entry.getFileName())))
+                .sorted(Comparator.reverseOrder())
+                .toList();
+    }
+
+    /// Moves the output of a restore into a data directory, if there is any. The next call completes an interrupted one.
     ///
     /// @param directory the directory into which the snapshot or the backup was restored
     /// @param companion the name of a file that a restore may have left beside the states
     public static void moveInto(Path directory, Path dataDirectory, String companion)
             throws IOException {
-        if (!Files.exists(directory.resolve(FOLDER))) {
+        List<Path> output = new ArrayList<>(foldersIn(directory));
+        if (output.isEmpty()) {
             return;
         }
-        FileTrees.createPrivateDirectory(dataDirectory);
-        for (Path entry : FileTrees.list(directory)) {
-            String name = String.valueOf(entry.getFileName());
-            if (name.equals(companion) || (isFolderOfRestore(name) && !name.equals(FOLDER))) {
-                Files.move(entry, dataDirectory.resolve(name));
-            }
+        if (Files.exists(directory.resolve(companion))) {
+            output.addFirst(directory.resolve(companion));
         }
-        FileTrees.sync(dataDirectory);
-        Files.move(directory.resolve(FOLDER), dataDirectory.resolve(FOLDER));
+        FileTrees.createPrivateDirectory(dataDirectory);
+        for (Path entry : output) {
+            Files.move(entry, dataDirectory.resolve(String.valueOf(entry.getFileName())));
+            FileTrees.sync(dataDirectory);
+        }
     }
 
     /// Returns the identifier of the state that [KeyspaceRestore] builds from a snapshot with the

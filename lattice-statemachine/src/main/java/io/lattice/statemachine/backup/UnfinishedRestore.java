@@ -8,11 +8,12 @@ import java.util.List;
 /// Recognizes a directory whose restore is still running or was killed. A node must not start on it, because it
 /// would serve an empty store, or leave files that keep the restore from being repeated.
 public final class UnfinishedRestore {
-    /// The folder in which the restore of a backup builds its groups.
-    public static final String OF_BACKUP = "restoring.tmp";
+    /// The folder that exists from the start of a restore to its end.
+    public static final String MARK = "restoring.tmp";
 
-    /// The folder in which the restore of a snapshot builds its store.
-    public static final String OF_SNAPSHOT = RestoredState.FOLDER + RestoredState.UNFINISHED;
+    /// All folders that show an unfinished restore. Earlier versions have restored a snapshot without the mark.
+    public static final List<String> FOLDERS =
+            List.of(MARK, RestoredState.FOLDER + RestoredState.UNFINISHED);
 
     private UnfinishedRestore() {}
 
@@ -24,7 +25,7 @@ public final class UnfinishedRestore {
         if (Files.exists(dataDirectory.resolve("IDENTITY"))) {
             return;
         }
-        for (String name : List.of(OF_BACKUP, OF_SNAPSHOT)) {
+        for (String name : FOLDERS) {
             if (Files.exists(directory.resolve(name))) {
                 throw new IOException(
                         "found an unfinished restore in %s; allowed a finished one. Wait for the restore, or run it again if it was interrupted"

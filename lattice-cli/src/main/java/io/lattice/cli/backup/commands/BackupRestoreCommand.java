@@ -1,10 +1,10 @@
 package io.lattice.cli.backup.commands;
 
 import io.lattice.cli.backup.restore.Archive;
-import io.lattice.cli.backup.restore.DataDirectory;
 import io.lattice.cli.backup.restore.DataOrigin;
 import io.lattice.cli.backup.restore.Importer;
 import io.lattice.cli.backup.restore.Restore;
+import io.lattice.cli.backup.restore.RestoreClaim;
 import io.lattice.cli.backup.restore.RestoreTarget;
 import io.lattice.cli.backup.restore.ScratchCopy;
 import io.lattice.cli.backup.restore.TenantArchive;
@@ -242,20 +242,22 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     "--data-dir: found %s; allowed the node's paths.data_dir, %s"
                             .formatted(directory, own));
         }
-        if (DataDirectory.hasData(directory) || DataDirectory.hasData(node.paths().walDir())) {
+        if (RestoreClaim.hasData(directory) || RestoreClaim.hasData(node.paths().walDir())) {
             return List.of("nothing is restored, because this node has data");
         }
         try (LostCluster lost = new LostCluster(node)) {
-            return lost.confirm(text -> spec.commandLine().getErr().println("lattice: " + text))
-                    ? toDirectory(directory, target, progress)
-                    : List.of("nothing is restored, because the cluster is running");
+            if (lost.confirm(text -> spec.commandLine().getErr().println("lattice: " + text))) {
+                return toDirectory(directory, target, progress);
+            }
         }
+        RestoreClaim.discardUnfinished(directory);
+        return List.of("nothing is restored, because the cluster is running");
     }
 
     private List<String> toDirectory(Path directory, RestoreTarget target, Progress progress)
             throws IOException {
-        DataDirectory.requireUsable(directory);
-        try (Archive archive = open()) {
+        try (RestoreClaim claim = RestoreClaim.take(directory);
+                Archive archive = open()) {
             DirectoryRestore.Choice choice =
                     new DirectoryRestore.Choice(
                             revision != null || timelineId != null
@@ -265,7 +267,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
                             skipped,
                             groups,
                             singleGroup);
-            return new DirectoryRestore(archive, choice, target, progress).into(directory, bump);
+            List<String> report =
+                    new DirectoryRestore(archive, choice, target, progress).into(directory, bump);
+            claim.finish();
+            return report;
         }
     }
 

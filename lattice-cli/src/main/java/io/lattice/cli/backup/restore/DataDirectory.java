@@ -8,13 +8,10 @@ import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
-import io.lattice.statemachine.backup.UnfinishedRestore;
-import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
@@ -24,49 +21,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Restores tenants into the data directory of a node of a new cluster. Each Raft group gets its
-/// own store. All are built aside, and are moved into place only when the last is complete.
+/// own store.
 public final class DataDirectory {
-
-    private static final String STAGING = UnfinishedRestore.OF_BACKUP;
 
     private DataDirectory() {}
 
-    /// Checks that a directory is absent, is empty, or holds only what a killed restore has left.
-    public static void requireUsable(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        if (!Files.isDirectory(directory)) {
-            throw new IOException("--data-dir: " + directory + " is not a directory");
-        }
-        for (Path entry : FileTrees.list(directory)) {
-            if (isData(directory, entry)) {
-                throw new IOException(
-                        "--data-dir: found %s in %s; allowed an empty directory or a new one"
-                                .formatted(entry.getFileName(), directory));
-            }
-        }
-    }
-
-    /// Returns whether a directory holds more than what a killed restore has left.
-    public static boolean hasData(Path directory) throws IOException {
-        return !Files.notExists(directory)
-                && FileTrees.list(directory).stream().anyMatch(entry -> isData(directory, entry));
-    }
-
-    private static boolean isData(Path directory, Path entry) {
-        return !entry.endsWith("lost+found") && !isLeftOver(directory, entry);
-    }
-
-    private static boolean isLeftOver(Path directory, Path entry) {
-        return entry.endsWith(STAGING)
-                || (Files.exists(directory.resolve(STAGING))
-                        && (entry.endsWith(SeenNames.FILE)
-                                || String.valueOf(entry.getFileName())
-                                        .startsWith(RestoredState.FOLDER)));
-    }
-
-    /// Restores the tenants. After a failure, the directory is as it was.
+    /// Restores the tenants. The caller holds the [RestoreClaim], which cleans up after a failure.
     ///
     /// @param groups the tenants of each Raft group
     /// @param catalog the edits of the catalog, or null if no group has it
@@ -80,36 +40,21 @@ public final class DataDirectory {
             long bump,
             Progress progress)
             throws IOException {
-        requireUsable(directory);
-        boolean existed = Files.exists(directory);
-        FileTrees.createPrivateDirectory(directory);
-        Path staging = directory.resolve(STAGING);
-        for (Path entry : FileTrees.list(directory)) {
-            if (isLeftOver(directory, entry) && !entry.equals(staging)) {
-                FileTrees.delete(entry);
-            }
-        }
-        FileTrees.delete(staging);
         try {
             for (Map.Entry<String, List<Restore>> group : groups.entrySet()) {
                 var _ =
                         RestoredState.makeAt(
-                                staging.resolve(folderOf(group.getKey())),
+                                directory.resolve(folderOf(group.getKey())),
                                 Function.identity(),
                                 database ->
                                         build(database, group.getValue(), catalog, bump, progress));
             }
-            SeenNames.restore(staging, formerOwners);
+            SeenNames.restore(directory, formerOwners);
         } catch (IOException | RuntimeException e) {
-            FileTrees.delete(existed ? staging : directory);
+
             FileFailures.throwIfFull(e, "--data-dir", directory);
             throw e;
         }
-        for (Path state : FileTrees.list(staging)) {
-            Files.move(state, directory.resolve(String.valueOf(state.getFileName())));
-        }
-        Files.delete(staging);
-        FileTrees.sync(directory);
     }
 
     private static String folderOf(String group) throws IOException {

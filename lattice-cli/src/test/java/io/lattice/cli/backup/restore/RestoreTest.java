@@ -20,6 +20,8 @@ import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Upload;
+import io.lattice.server.catalog.SeenNames;
+import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
 import io.lattice.statemachine.mvcc.SweepLimits;
@@ -383,30 +385,46 @@ class RestoreTest {
         ObjectName last = backup.segment();
         Path directory = root.resolve("data");
         Files.createDirectories(directory.resolve("restoring.tmp/restored.tmp/db"));
+        Files.createDirectories(directory.resolve("restored-g2.group/db"));
 
-        DataDirectory.restore(
-                directory,
-                Map.of("g1", List.of(backup.plan(LATEST))),
-                null,
-                List.of(),
-                0,
-                Progress.NONE);
+        restoreInto(directory);
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
-        assertThatThrownBy(() -> DataDirectory.requireUsable(directory))
-                .hasMessageContaining("found restored");
+        assertThatThrownBy(() -> restoreInto(directory)).hasMessageContaining("found restored");
+        assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
 
         Damage.ALTERED.apply(backup.file(last), backup.file(last));
         Path other = root.resolve("other");
-        assertThatThrownBy(() ->
-                        DataDirectory.restore(
-                                other,
-                                Map.of("g1", List.of(backup.plan(LATEST))),
-                                null,
-                                List.of(),
-                                0,
-                                Progress.NONE))
-                .hasMessageContaining("is damaged");
+        assertThatThrownBy(() -> restoreInto(other)).hasMessageContaining("is damaged");
         assertThat(other).doesNotExist();
+
+        Path mark = Files.createDirectories(other.resolve("restoring.tmp"));
+        assertThatThrownBy(() -> restoreInto(other)).hasMessageContaining("is damaged");
+        assertThat(FileTrees.list(other)).containsExactly(mark);
+        RestoreClaim.discardUnfinished(other);
+        assertThat(other).isEmptyDirectory();
+    }
+
+    @Test
+    void theOutputMovesAlsoWithoutTheFirstGroup() throws IOException {
+        Path directory = root.resolve("node");
+        Files.createDirectories(directory.resolve("restored-g2.group"));
+
+        RestoredState.moveInto(directory, directory.resolve("data"), SeenNames.FILE);
+
+        assertThat(directory.resolve("data/restored-g2.group")).isDirectory();
+    }
+
+    private void restoreInto(Path directory) throws IOException {
+        try (RestoreClaim claim = RestoreClaim.take(directory)) {
+            DataDirectory.restore(
+                    directory,
+                    Map.of("g1", List.of(backup.plan(LATEST))),
+                    null,
+                    List.of(),
+                    0,
+                    Progress.NONE);
+            claim.finish();
+        }
     }
 
     @Test

@@ -1,0 +1,177 @@
+package io.lattice.cli.backup.restore;
+
+import io.lattice.server.catalog.SeenNames;
+import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.backup.UnfinishedRestore;
+import io.lattice.statemachine.storage.FileTrees;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+
+/// Reserves a data directory for one restore. A lock keeps other restores out. The folder of that lock
+/// keeps a node from starting ([UnfinishedRestore]), also after the restore was killed.
+///
+/// Not thread-safe.
+public final class RestoreClaim implements AutoCloseable {
+
+    private static final String LOCK = "LOCK";
+
+    private final Path directory;
+    private final Path mark;
+    private final boolean existed;
+
+    /// Whether a killed restore has left the mark.
+    private final boolean inherited;
+
+    private final FileChannel lock;
+    private boolean finished;
+
+    private RestoreClaim(Path directory) throws IOException {
+        this.directory = directory;
+        this.mark = directory.resolve(UnfinishedRestore.MARK);
+        this.existed = Files.exists(directory);
+        FileTrees.createPrivateDirectory(directory);
+        this.inherited = !create(mark);
+        this.lock =
+                FileChannel.open(
+                        mark.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    }
+
+    /// Claims a directory, and deletes what a killed restore has left there.
+    ///
+    /// @throws IOException if the directory has data, or another restore is using it
+    public static RestoreClaim take(Path directory) throws IOException {
+        requireUsable("--data-dir", directory);
+        RestoreClaim claim = new RestoreClaim(directory);
+        try {
+            claim.begin();
+            return claim;
+        } catch (IOException | RuntimeException e) {
+            claim.lock.close();
+            throw e;
+        }
+    }
+
+    private static boolean create(Path folder) throws IOException {
+        try {
+            Files.createDirectory(folder);
+            return true;
+        } catch (FileAlreadyExistsException e) {
+            return false;
+        }
+    }
+
+    private void begin() throws IOException {
+        // A restore deletes the file before it releases its lock.
+        if (lock.tryLock() == null || !Files.exists(mark.resolve(LOCK))) {
+            throw new IOException(
+                    "--data-dir: found another restore into %s; allowed one at a time"
+                            .formatted(directory));
+        }
+        // Another restore may have finished since the first check.
+        Optional<Path> data = firstData(directory, inherited);
+        if (data.isPresent()) {
+            removeOwnMark();
+            throw notEmpty("--data-dir", directory, data.get());
+        }
+        FileTrees.sync(directory);
+        deleteOutput();
+    }
+
+    /// Checks that a directory is absent, is empty, or holds only an unfinished restore.
+    public static void requireUsable(String option, Path directory) throws IOException {
+        if (Files.exists(directory) && !Files.isDirectory(directory)) {
+            throw new IOException(option + ": " + directory + " is not a directory");
+        }
+        Optional<Path> data = firstData(directory, isMarked(directory));
+        if (data.isPresent()) {
+            throw notEmpty(option, directory, data.get());
+        }
+    }
+
+    /// Returns whether a directory holds more than an unfinished restore.
+    public static boolean hasData(Path directory) throws IOException {
+        return firstData(directory, isMarked(directory)).isPresent();
+    }
+
+    /// Deletes what a killed restore has left, so that a node can start without data.
+    public static void discardUnfinished(Path directory) throws IOException {
+        if (isMarked(directory)) {
+            try (RestoreClaim claim = take(directory)) {
+                claim.finish();
+            }
+        }
+    }
+
+    private static boolean isMarked(Path directory) {
+        return Files.exists(directory.resolve(UnfinishedRestore.MARK));
+    }
+
+    private static Optional<Path> firstData(Path directory, boolean unfinished) throws IOException {
+        if (Files.notExists(directory)) {
+            return Optional.empty();
+        }
+        return FileTrees.list(directory).stream()
+                .filter(entry -> !entry.endsWith("lost+found"))
+                .filter(entry -> UnfinishedRestore.FOLDERS.stream().noneMatch(entry::endsWith))
+                .filter(entry -> !unfinished || !isOutput(entry))
+                .findFirst();
+    }
+
+    private static boolean isOutput(Path entry) {
+        String name = String.valueOf(entry.getFileName()).replaceFirst("\\.tmp$", "");
+        return name.equals(SeenNames.FILE) || RestoredState.isFolderOfRestore(name);
+    }
+
+    private static IOException notEmpty(String option, Path directory, Path entry) {
+        return new IOException(
+                "%s: found %s in %s; allowed an empty directory or a new one"
+                        .formatted(option, entry.getFileName(), directory));
+    }
+
+    private void deleteOutput() throws IOException {
+        for (Path entry : FileTrees.list(directory)) {
+            if (isOutput(entry)) {
+                FileTrees.delete(entry);
+            }
+        }
+        // Earlier versions have built their groups here.
+        for (Path entry : FileTrees.list(mark)) {
+            if (!entry.endsWith(LOCK)) {
+                FileTrees.delete(entry);
+            }
+        }
+    }
+
+    private void removeOwnMark() throws IOException {
+        if (!inherited) {
+            FileTrees.delete(mark);
+        }
+    }
+
+    /// Declares the restore complete. A node may start on the directory from now on.
+    public void finish() throws IOException {
+        FileTrees.sync(directory);
+        finished = true;
+        FileTrees.delete(mark);
+        FileTrees.sync(directory);
+    }
+
+    /// Releases the directory. Without [#finish], it deletes the output, and a killed restore's mark stays.
+    @Override
+    public void close() throws IOException {
+        try (lock) {
+            if (!finished) {
+                deleteOutput();
+                removeOwnMark();
+                if (!existed && FileTrees.list(directory).isEmpty()) {
+                    Files.delete(directory);
+                }
+            }
+        }
+    }
+}
