@@ -2,6 +2,7 @@ package io.lattice.server.cli;
 
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.raft.connections.EventLoops;
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -111,6 +113,9 @@ public final class Main {
     /// Prints a failure's message and returns the exit code.
     static int failed(PrintWriter err, Exception failure) {
         String message = failure.getMessage();
+        if (failure instanceof FileSystemException file && file.getReason() == null) {
+            message += ": " + FileFailures.reason(file);
+        }
         err.println("lattice: " + (message == null ? failure.toString() : message));
         return FAILED;
     }

@@ -65,6 +65,15 @@ class UnfinishedRestoreTest {
                 .contains("found an unfinished restore");
     }
 
+    @Test
+    void aDirectoryThatCannotBeCreatedIsNamedWithTheCause() throws IOException {
+        Path link =
+                Files.createSymbolicLink(directory.resolve("link"), directory.resolve("absent"));
+
+        assertThat(output("snapshot", "restore", "absent.db", "--data-dir=" + link))
+                .contains(link + ": File exists");
+    }
+
     private static List<String> lattice(String... arguments) {
         return Stream.concat(Tools.lattice().stream(), Stream.of(arguments)).toList();
     }

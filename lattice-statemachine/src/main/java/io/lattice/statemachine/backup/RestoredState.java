@@ -153,7 +153,8 @@ public final class RestoredState {
             throws IOException {
         Path unfinished = unfinished(waiting);
         FileTrees.delete(unfinished);
-        Files.createDirectories(unfinished);
+        // The data directory may be a mount point that everyone can read.
+        FileTrees.createPrivateDirectory(unfinished);
         boolean done = false;
         try {
             T made = maker.make(unfinished.resolve(DATABASE));

@@ -33,6 +33,7 @@ import io.lattice.statemachine.storage.KeyCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -389,6 +390,8 @@ class RestoreTest {
 
         restoreInto(directory);
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
+        assertThat(Files.getPosixFilePermissions(directory.resolve("restored")))
+                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         assertThatThrownBy(() -> restoreInto(directory)).hasMessageContaining("found restored");
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
 
