@@ -81,7 +81,8 @@
     <lattice.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError</lattice.jvm.flags>
     <!-- Tests are over before the second compiler pays off. The serial collector would hold up the nodes in a test
     process for longer than an election takes. -->
-    <lattice.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseG1GC -XX:MaxGCPauseMillis=100 -XX:MetaspaceSize=256m -Xms1g -XX:+UseTransparentHugePages -XX:+PerfDisableSharedMem</lattice.test.flags>
+    <!-- An assertion of tomlj's fails on a broken header, which it reports correctly without assertions. -->
+    <lattice.test.flags>-da:org.tomlj... -XX:TieredStopAtLevel=1 -XX:+UseG1GC -XX:MaxGCPauseMillis=100 -XX:MetaspaceSize=256m -Xms1g -XX:+UseTransparentHugePages -XX:+PerfDisableSharedMem</lattice.test.flags>
     <!-- Whether `make test` runs a module's tests together with those of lattice-cli. -->
     <lattice.tests.joined>false</lattice.tests.joined>
   </properties>
