@@ -1,6 +1,7 @@
 """Starts and stops the clusters that are measured."""
 
 import base64
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -153,9 +154,16 @@ class LatticeCluster:
         """Kills a node and starts it again; returns the seconds from its start until it is healthy."""
         self.kill(number)
         began = time.monotonic()
-        self._cluster("start")
+        # The script polls slowly and through etcdctl, so the node is asked in the same way as etcd's.
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            script = pool.submit(self._cluster, "start")
+            node_process.wait_until([], f"{NODES[number]} isn't healthy",
+                                    lambda: script.done() or is_healthy(self.endpoints[number], self.client_files),
+                                    START_SECONDS)
+            seconds = time.monotonic() - began
+            script.result()
         self._killed.clear()
-        return time.monotonic() - began
+        return seconds
 
     def kill(self, number: int) -> None:
         self._killed.add(number)
