@@ -95,7 +95,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         member.check(spec);
         Path dataDirectory = directory == null ? member.dataDirectory() : directory;
         if (walDirectory != null) {
-            RestoreClaim.requireUsable("--wal-dir", walDirectory);
+            RestoreClaim.requireEmpty("--wal-dir", walDirectory);
         }
         try (RestoreClaim claim = RestoreClaim.take(dataDirectory);
                 SnapshotFile file = SnapshotFile.open(path)) {

@@ -90,6 +90,13 @@ public final class RestoredState {
         return FOLDER + "-" + name + GROUP_SUFFIX;
     }
 
+    /// Returns the name that a restore's file or folder has once it is complete.
+    public static String finishedName(String name) {
+        return name.endsWith(UNFINISHED)
+                ? name.substring(0, name.length() - UNFINISHED.length())
+                : name;
+    }
+
     /// Returns whether a name is that of a folder which a finished restore leaves for any group.
     public static boolean isFolderOfRestore(String name) {
         return name.equals(FOLDER)

@@ -51,7 +51,6 @@ public final class DataDirectory {
             }
             SeenNames.restore(directory, formerOwners);
         } catch (IOException | RuntimeException e) {
-
             FileFailures.throwIfFull(e, "--data-dir", directory);
             throw e;
         }

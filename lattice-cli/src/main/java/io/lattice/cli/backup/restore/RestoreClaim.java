@@ -24,7 +24,7 @@ public final class RestoreClaim implements AutoCloseable {
     private final Path mark;
     private final boolean existed;
 
-    /// Whether a killed restore has left the mark.
+    /// Whether the directory held a killed restore.
     private final boolean inherited;
 
     private final FileChannel lock;
@@ -35,7 +35,8 @@ public final class RestoreClaim implements AutoCloseable {
         this.mark = directory.resolve(UnfinishedRestore.MARK);
         this.existed = Files.exists(directory);
         FileTrees.createPrivateDirectory(directory);
-        this.inherited = !create(mark);
+        boolean marked = isMarked(directory);
+        this.inherited = !create(mark) || marked;
         this.lock =
                 FileChannel.open(
                         mark.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -82,8 +83,18 @@ public final class RestoreClaim implements AutoCloseable {
         deleteOutput();
     }
 
+    /// Checks that a directory is absent or empty.
+    public static void requireEmpty(String option, Path directory) throws IOException {
+        requireUsable(option, directory);
+        if (isMarked(directory)) {
+            throw new IOException(
+                    "%s: found an unfinished restore in %s; allowed an empty directory or a new one"
+                            .formatted(option, directory));
+        }
+    }
+
     /// Checks that a directory is absent, is empty, or holds only an unfinished restore.
-    public static void requireUsable(String option, Path directory) throws IOException {
+    private static void requireUsable(String option, Path directory) throws IOException {
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
             throw new IOException(option + ": " + directory + " is not a directory");
         }
@@ -108,7 +119,7 @@ public final class RestoreClaim implements AutoCloseable {
     }
 
     private static boolean isMarked(Path directory) {
-        return Files.exists(directory.resolve(UnfinishedRestore.MARK));
+        return UnfinishedRestore.FOLDERS.stream().map(directory::resolve).anyMatch(Files::exists);
     }
 
     private static Optional<Path> firstData(Path directory, boolean unfinished) throws IOException {
@@ -123,7 +134,7 @@ public final class RestoreClaim implements AutoCloseable {
     }
 
     private static boolean isOutput(Path entry) {
-        String name = String.valueOf(entry.getFileName()).replaceFirst("\\.tmp$", "");
+        String name = RestoredState.finishedName(String.valueOf(entry.getFileName()));
         return name.equals(SeenNames.FILE) || RestoredState.isFolderOfRestore(name);
     }
 

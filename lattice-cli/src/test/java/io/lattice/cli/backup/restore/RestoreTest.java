@@ -405,6 +405,16 @@ class RestoreTest {
         assertThat(FileTrees.list(other)).containsExactly(mark);
         RestoreClaim.discardUnfinished(other);
         assertThat(other).isEmptyDirectory();
+
+        // Earlier versions have restored a snapshot without the mark.
+        Files.createDirectories(other.resolve("restored.tmp/db"));
+        assertThatThrownBy(() -> RestoreClaim.requireEmpty("--wal-dir", other))
+                .hasMessageContaining("found an unfinished restore");
+        assertThatThrownBy(() -> restoreInto(other)).hasMessageContaining("is damaged");
+        assertThat(FileTrees.list(other)).containsExactly(mark);
+        Files.move(mark, other.resolve("restored.tmp"));
+        RestoreClaim.discardUnfinished(other);
+        assertThat(other).isEmptyDirectory();
     }
 
     @Test

@@ -7,8 +7,7 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.FileSystemException;
 import java.security.cert.CertPathBuilderException;
 import java.util.List;
 import java.util.Objects;
@@ -79,8 +78,8 @@ final class S3Failures {
         return switch (root) {
             case SocketTimeoutException _ -> "the server does not answer";
             case UnknownHostException _ -> "unknown host " + text;
-            case NoSuchFileException _ -> text + ": No such file or directory";
-            case AccessDeniedException _ -> text + ": Permission denied";
+            case FileSystemException e when e.getReason() == null ->
+                    text + ": " + FileFailures.reason(e);
             default ->
                     chain.stream().anyMatch(SSLException.class::isInstance)
                             ? "TLS failed: " + text
