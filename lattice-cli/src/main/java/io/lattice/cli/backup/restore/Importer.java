@@ -35,8 +35,11 @@ import java.util.List;
 /// skips the changes that the tenant has already, so an interrupted import continues where it was.
 public final class Importer {
 
-    /// The size of a part, unless it is a single record.
-    private static final int PART_BYTES = 256 << 10;
+    /// The size of a part, unless it is a single record. Every node accepts messages of 512 KiB.
+    private static final int PART_BYTES = 480 << 10;
+
+    /// What each record counts beyond its size. That covers its framing, and bounds the time to apply a part.
+    private static final int RECORD_BYTES = 32;
 
     /// How long opening waits for a running import to reach its next boundary.
     private static final Duration OPEN_WAIT = Duration.ofSeconds(5);
@@ -240,7 +243,7 @@ public final class Importer {
                 send("");
             }
             part.add(record);
-            partBytes += record.getSerializedSize();
+            partBytes += record.getSerializedSize() + RECORD_BYTES;
             partRevision = Math.max(partRevision, record.getChange().getRevision());
         }
         if (record.hasBoundary()) {
