@@ -9,15 +9,16 @@ import java.util.stream.Collectors;
 ///
 /// @param fsync whether it syncs its log; the oracle needs no durability and is faster without
 /// @param quotaBytes the backend quota, or 0 for etcd's default
-public record EtcdKind(boolean fsync, long quotaBytes) implements ServerKind {
-    /// Uses etcd's default quota.
+/// @param program the pinned release, as `scripts/tools/build` names it
+public record EtcdKind(boolean fsync, long quotaBytes, String program) implements ServerKind {
+    /// Uses the oracle's release with its default quota.
     public EtcdKind(boolean fsync) {
-        this(fsync, 0);
+        this(fsync, 0, "etcd");
     }
 
     /// Returns a copy with the given quota.
     public EtcdKind withQuota(long bytes) {
-        return new EtcdKind(fsync, bytes);
+        return new EtcdKind(fsync, bytes, program);
     }
 
     @Override
@@ -30,7 +31,7 @@ public record EtcdKind(boolean fsync, long quotaBytes) implements ServerKind {
         List<String> command =
                 new ArrayList<>(
                         List.of(
-                                Tools.pinned("etcd").toString(),
+                                Tools.pinned(program).toString(),
                                 "--name=" + node.name(),
                                 "--data-dir=" + node.directory().resolve("data"),
                                 "--listen-client-urls=" + client,
