@@ -234,6 +234,18 @@ groups:
             it now would lose the changes of that time.
           runbook_url: docs/troubleshooting.md#latticestandbystalled
 
+      - alert: LatticeAdoptionFailing
+        expr: min by (job, tenant) (lattice_adoption_failing) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Tenant {{ $labels.tenant }} is not known to equal the etcd that it follows"
+          description: >-
+            Following has stopped or lags, the hashes differ, or etcd has an alarm. The tenant's backup may lack etcd's
+            changes.
+          runbook_url: docs/troubleshooting.md#latticeadoptionfailing
+
       - alert: LatticeTenantThrottled
         expr: sum by (job, tenant) (rate(lattice_quota_throttled_total[5m])) > 0
         for: 15m

@@ -16,6 +16,7 @@ import io.lattice.proto.inspect.HistoryResponse;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.inspect.SearchRequest;
 import io.lattice.proto.inspect.SearchResponse;
+import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.Lock;
@@ -88,11 +89,21 @@ public final class KeyReads {
     /// @param bytesMax a larger response fails; see [EtcdException#isTooLarge]
     RangeResponse range(RangeRequest request, int bytesMax)
             throws IOException, InterruptedException {
-        return read((node, local) ->
-                KVGrpc.newBlockingStub(node.getChannel())
-                        .withDeadline(node.getCallOptions().getDeadline())
-                        .withMaxInboundMessageSize(bytesMax)
-                        .range(request.toBuilder().setSerializable(local).build()));
+        Read<RangeResponse> range =
+                (node, local) ->
+                        KVGrpc.newBlockingStub(node.getChannel())
+                                .withDeadline(node.getCallOptions().getDeadline())
+                                .withMaxInboundMessageSize(bytesMax)
+                                .range(request.toBuilder().setSerializable(local).build());
+        try {
+            return read(range);
+        } catch (EtcdException e) {
+            if (!e.is(Refusal.ADOPTING)) {
+                throw e;
+            }
+            // The copy of a running etcd serves only serializable reads.
+            return cluster.inspect(node -> range.call(node, true));
+        }
     }
 
     private static IOException olderNode(String feature) {

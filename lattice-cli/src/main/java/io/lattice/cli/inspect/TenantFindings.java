@@ -29,8 +29,20 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
         view.getTenantsList().forEach(this::checkBackup);
         checkBackupTargets(reports);
         checkImports(reports);
+        view.getTenantsList().forEach(this::checkAdoption);
         checkTenantData(reports);
         view.getTenantsList().forEach(tenant -> checkGrowth(tenant, reports));
+    }
+
+    private void checkAdoption(TenantReport tenant) {
+        if (tenant.getFollowingFails()) {
+            findings.warning(
+                    "LatticeAdoptionFailing",
+                    "Tenant %s is not known to equal the etcd that it follows."
+                            .formatted(tenant.getName()),
+                    "`lattice adopt status --tenant %s` names the cause."
+                            .formatted(tenant.getName()));
+        }
     }
 
     private void checkGrowth(TenantReport tenant, List<NodeReport> reports) {

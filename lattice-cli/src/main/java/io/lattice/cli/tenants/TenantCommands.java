@@ -15,6 +15,7 @@ public final class TenantCommands {
     public static List<Subcommand> all(Map<String, String> environment) {
         return List.of(
                 new Subcommand("tenant", () -> tenant(environment)),
+                new Subcommand("adopt", () -> adopt(environment)),
                 new Subcommand("cluster", () -> cluster(environment)),
                 new Subcommand("node", () -> node(environment)),
                 new Subcommand("group", () -> group(environment)),
@@ -37,6 +38,13 @@ public final class TenantCommands {
                 .addSubcommand(new TenantSnapshotCommand(environment))
                 .addSubcommand(new TenantEraseCommand(environment))
                 .addSubcommand(new TenantPromoteCommand(environment));
+    }
+
+    private static CommandLine adopt(Map<String, String> environment) {
+        return new CommandLine(new AdoptParent())
+                .addSubcommand(new AdoptStartCommand(environment))
+                .addSubcommand(new AdoptStatusCommand(environment))
+                .addSubcommand(new AdoptCancelCommand(environment));
     }
 
     private static CommandLine cluster(Map<String, String> environment) {
@@ -94,4 +102,10 @@ public final class TenantCommands {
             description = "Commands about Raft groups.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class GroupParent extends ParentCommand {}
+
+    @Command(
+            name = "adopt",
+            description = "Follow a running etcd without changing it, and verify the copy.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class AdoptParent extends ParentCommand {}
 }

@@ -32,7 +32,7 @@ final class HelpPages {
                             "Manage tenants, nodes and groups",
                             "tenant cluster node group balance catalog cp"),
                     new Group("Back up and recover", "backup undo snapshot keyring encryption"),
-                    new Group("Move from etcd", "check-takeover migrate"),
+                    new Group("Move from etcd", "adopt check-takeover migrate"),
                     new Group("About this program", "version completion help"));
 
     record Group(String heading, List<String> commands) {

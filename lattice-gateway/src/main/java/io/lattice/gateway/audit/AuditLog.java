@@ -62,6 +62,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                     "lattice.admin.v1.Admin/DescribeHistory",
                     "lattice.admin.v1.Admin/BackupStatus",
                     "lattice.admin.v1.Admin/DescribeImport",
+                    "lattice.admin.v1.Admin/DescribeAdoption",
                     "lattice.admin.v1.Admin/ListTenants",
                     "lattice.admin.v1.Admin/GetTenant",
                     "lattice.admin.v1.Admin/PlanBalance",

@@ -55,7 +55,8 @@ public final class GroupHandlers {
         requireLevel(group, featureLevel, FeatureLevel.TENANTS);
     }
 
-    private static void requireLevel(String group, int featureLevel, int needed) {
+    /// Checks that all members of a group have a feature level.
+    public static void requireLevel(String group, int featureLevel, int needed) {
         if (featureLevel < needed) {
             throw Status.UNAVAILABLE
                     .withDescription(

@@ -111,6 +111,7 @@ public final class LeaseTicker implements AutoCloseable {
     private static boolean maySetDeadline(Command command) {
         return switch (command.getOperationCase()) {
             case LEASE_GRANT, LEASE_RENEW, IMPORT_STEP, RESIDENCE_STEP, OPERATION_NOT_SET -> true;
+            case ADOPTION_STEP -> command.getAdoptionStep().hasAppend();
             case PUT,
                     DELETE_RANGE,
                     TXN,

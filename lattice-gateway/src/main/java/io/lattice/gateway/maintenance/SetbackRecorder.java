@@ -55,7 +55,7 @@ public final class SetbackRecorder {
     }
 
     private static boolean isDue(Keyspace state, long now) {
-        return state.isServing()
+        return (state.isServing() || state.isFollowing())
                 && ClockSetbacks.isDue(state.backup().getSetbacksList(), state.markedSecond(), now);
     }
 

@@ -213,7 +213,7 @@ public final class SpaceKeeper implements AutoCloseable {
     }
 
     /// Returns whether a tenant's writes must be refused. May be called from any thread.
-    boolean isFull(int keyspace) {
+    public boolean isFull(int keyspace) {
         Space space = spaces.get(keyspace);
         return space != null && space.full;
     }

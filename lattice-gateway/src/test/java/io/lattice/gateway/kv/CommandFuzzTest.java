@@ -91,6 +91,7 @@ class CommandFuzzTest {
                     };
             case BACKUP_MARK,
                     RESIDENCE_STEP,
+                    ADOPTION_STEP,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
                     RAISE_LEVEL,

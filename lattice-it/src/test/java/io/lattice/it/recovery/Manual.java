@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Set;
 
 /// Hands out the command blocks of the manual's pages, and remembers which ones it has handed out.
-final class Manual {
+public final class Manual {
 
     private final Set<Block> used = new HashSet<>();
 
     /// A block of commands or settings.
     ///
     /// @param section the page and the heading, as in [Follows]
-    record Block(String section, int line, String text) {}
+    public record Block(String section, int line, String text) {}
 
     /// The blocks below one heading, which must be taken in their order.
     final class Section {
@@ -52,7 +52,7 @@ final class Manual {
     }
 
     /// Returns the blocks of a page, or of one of its sections.
-    static List<Block> blocksOf(String name) {
+    public static List<Block> blocksOf(String name) {
         String page = name.replaceFirst("#.*", "");
         try {
             return parse(page, Files.readAllLines(Tools.root().resolve("docs").resolve(page)))

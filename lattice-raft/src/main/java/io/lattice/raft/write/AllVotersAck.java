@@ -144,6 +144,7 @@ public final class AllVotersAck {
             case AUTH -> !command.getAuth().hasLogin();
             case RESIDENCE_STEP -> command.getResidenceStep().hasCopy();
             case LEASE_RENEW,
+                    ADOPTION_STEP,
                     ALARM,
                     BACKUP_MARK,
                     PUBLISH_MEMBER,

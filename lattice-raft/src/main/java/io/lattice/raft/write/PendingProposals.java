@@ -71,6 +71,7 @@ final class PendingProposals {
         Command command = pending.command();
         return command.hasBackupMark()
                 || command.hasImportStep()
+                || command.hasAdoptionStep()
                 || command.hasResidenceStep()
                 // The cluster's own catalog has the only negative keyspace.
                 || command.getKeyspace() < 0;

@@ -14,13 +14,16 @@ import io.lattice.gateway.rpc.Reply;
 import io.lattice.proto.admin.AccessStatus;
 import io.lattice.proto.admin.AddNodeRequest;
 import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.BackupStatusResponse;
+import io.lattice.proto.admin.CancelAdoptionRequest;
 import io.lattice.proto.admin.CloseClusterRequest;
 import io.lattice.proto.admin.ClusterStatus;
 import io.lattice.proto.admin.CreateGroupRequest;
 import io.lattice.proto.admin.CreateTenantRequest;
 import io.lattice.proto.admin.DescribeAccessRequest;
+import io.lattice.proto.admin.DescribeAdoptionRequest;
 import io.lattice.proto.admin.DescribeClusterRequest;
 import io.lattice.proto.admin.DescribeHistoryRequest;
 import io.lattice.proto.admin.DescribeHistoryResponse;
@@ -43,6 +46,7 @@ import io.lattice.proto.admin.RemoveGroupResponse;
 import io.lattice.proto.admin.RemoveNodeRequest;
 import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
+import io.lattice.proto.admin.StartAdoptionRequest;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.admin.TenantCopies;
 import io.lattice.proto.admin.TenantName;
@@ -76,6 +80,9 @@ import java.util.stream.Collectors;
 public final class AdminService extends AdminGrpc.AdminImplBase {
     /// The timeout of a call that is passed on to a tenant's group.
     private static final Duration TENANT_TIMEOUT = Duration.ofSeconds(10);
+
+    /// The timeout of a call for which all members of a group connect to an etcd.
+    private static final Duration SOURCE_TIMEOUT = Duration.ofSeconds(18);
 
     /// How long the status of the backups waits for the groups of other nodes.
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
@@ -111,7 +118,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private DescribeHistoryResponse history(Tenant tenant, long second) {
         try (ReadView view = group.store().view();
                 TimeMarks marks = new TimeMarks(view.stored(), tenant.keyspace())) {
-            new QueryExecutor(view).requireServing(tenant.keyspace());
+            new QueryExecutor(view).requireInspectable(tenant.keyspace());
             Keyspace state = view.keyspaces().get(tenant.keyspace());
             TimeMark first = marks.from(0);
             long revision = marks.revisionAt(second, state.revision());
@@ -221,6 +228,51 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                     }
                     return passOn(name, GroupsGrpc.getImportHistoryMethod(), request);
                 });
+    }
+
+    @Override
+    public void startAdoption(
+            StartAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        String name = namedOrOwn(request.getTenant());
+        change(
+                observer,
+                () ->
+                        parts.groups()
+                                .call(
+                                        parts.directory().named(name).group(),
+                                        GroupsGrpc.getStartAdoptionMethod(),
+                                        request.toBuilder().setTenant(name).build(),
+                                        SOURCE_TIMEOUT));
+    }
+
+    @Override
+    public void describeAdoption(
+            DescribeAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        String name = namedOrOwn(request.getTenant());
+        Blocking.serve(
+                observer,
+                () ->
+                        passOn(
+                                name,
+                                GroupsGrpc.getDescribeAdoptionMethod(),
+                                request.toBuilder().setTenant(name).build()));
+    }
+
+    @Override
+    public void cancelAdoption(
+            CancelAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        String name = namedOrOwn(request.getTenant());
+        change(
+                observer,
+                () ->
+                        passOn(
+                                name,
+                                GroupsGrpc.getCancelAdoptionMethod(),
+                                request.toBuilder().setTenant(name).build()));
+    }
+
+    private static String namedOrOwn(String tenant) {
+        return tenant.isEmpty() ? Tenant.current().name() : tenant;
     }
 
     /// Describes a tenant that its group lacks. The id lets a restore recognize the tenant's own backup.

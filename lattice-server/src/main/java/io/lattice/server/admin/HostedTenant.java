@@ -73,7 +73,7 @@ public record HostedTenant(Tenant tenant, GroupHandle group) {
         if (featureLevel < FeatureLevel.BACKUPS) {
             return TenantBackup.State.WAITING_FOR_UPGRADE;
         }
-        if (state.isArriving()) {
+        if (state.isLoading()) {
             return TenantBackup.State.ARRIVING;
         }
         if (!problem(mark).isEmpty()) {
@@ -88,7 +88,7 @@ public record HostedTenant(Tenant tenant, GroupHandle group) {
     private static long unsavedSecond(ReadView view, Keyspace state) {
         BackupMark mark = state.backup();
         long saved = isRestorable(mark) ? mark.getRevision() : Revision.EMPTY;
-        if (state.isArriving() || saved >= state.revision()) {
+        if (state.isLoading() || saved >= state.revision()) {
             return 0;
         }
         if (!isRestorable(mark) && mark.hasBase()) {

@@ -87,7 +87,7 @@ public record TenantDirectory(
     /// Returns a tenant that this node hosts.
     ///
     /// @throws io.grpc.StatusRuntimeException if there is no such tenant, or it is on other nodes
-    HostedTenant hosted(String name) {
+    public HostedTenant hosted(String name) {
         Tenant tenant = named(name);
         GroupHandle group = groups.apply(tenant.group());
         if (group == null || !tenant.route().leadsTo(group.keyspace(tenant.keyspace()))) {

@@ -107,7 +107,7 @@ final class BackupKeys {
                 KEYRING_COMMAND);
     }
 
-    private static ValueType<Duration> duration(Duration max) {
+    static ValueType<Duration> duration(Duration max) {
         Predicate<Duration> inRange = value -> value.isPositive() && value.compareTo(max) <= 0;
         return ValueType.string(
                 "a time such as \"90s\" or \"1h30m\", from 1s to " + Durations.format(max),

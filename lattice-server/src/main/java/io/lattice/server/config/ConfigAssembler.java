@@ -267,7 +267,8 @@ final class ConfigAssembler {
         Path data = directory(ConfigKeys.PATHS_DATA_DIR);
         Path wal = directory(ConfigKeys.PATHS_WAL_DIR);
         Paths paths = new Paths(data, wal);
-        return new Storage(durability, paths, BackupKeys.read(settings, paths));
+        return new Storage(
+                durability, paths, BackupKeys.read(settings, paths), SourceKeys.readAll(settings));
     }
 
     private Path directory(ConfigKey<Path> key) {

@@ -53,17 +53,10 @@ public final class ConfigLoader {
     private static final Set<String> SECTIONS =
             Stream.concat(
                             ConfigKeys.ALL.stream().map(ConfigKey::section),
-                            Stream.of(TenantKeys.SECTION))
+                            Stream.of(TenantKeys.SECTION, SourceKeys.SECTION))
                     .flatMap(ConfigLoader::withParents)
                     .collect(Collectors.toCollection(TreeSet::new));
-    private static final Map<String, ConfigKey<?>> BY_VARIABLE =
-            ConfigKeys.ALL.stream()
-                    .collect(
-                            Collectors.toMap(
-                                    key -> variable(key.name()),
-                                    Function.identity(),
-                                    (first, _) -> first,
-                                    TreeMap::new));
+    private static final Map<String, ConfigKey<?>> BY_VARIABLE = byVariable(ConfigKeys.ALL);
 
     private ConfigLoader() {}
 
@@ -219,7 +212,11 @@ public final class ConfigLoader {
             } else if (!SECTIONS.contains(name)) {
                 reportUnknown(settings, place, name, value instanceof TomlTable);
             } else if (name.equals(TenantKeys.SECTION) && value instanceof TomlTable tenants) {
-                readTenants(settings, tenants, file, directory);
+                NamedTables.tenants(settings)
+                        .read(tenants, position -> filePlace(file, directory, position));
+            } else if (name.equals(SourceKeys.SECTION) && value instanceof TomlTable sources) {
+                NamedTables.sources(settings)
+                        .read(sources, position -> filePlace(file, directory, position));
             } else if (value instanceof TomlTable section) {
                 settings.section(name, place);
                 readTable(settings, section, name + ".", file, directory);
@@ -229,62 +226,19 @@ public final class ConfigLoader {
         }
     }
 
-    private static void readTenants(
-            Settings settings, TomlTable tenants, String file, Path directory) {
-        for (String tenant : tenants.keySet()) {
-            Place place = filePlace(file, directory, tenants.inputPositionOf(List.of(tenant)));
-            String name = TenantKeys.SECTION + "." + tenant;
-            if (ConfigKeys.NAME.parser().apply(tenant) == null) {
-                settings.report(
-                        place,
-                        TenantKeys.SECTION,
-                        "the name " + ValueType.quote(tenant),
-                        "names of " + ConfigKeys.NAME.allowed());
-            } else if (tenants.get(List.of(tenant)) instanceof TomlTable table) {
-                settings.tenant(tenant);
-                settings.section(name, place);
-                readTenant(settings, table, tenant, file, directory);
-            } else {
-                settings.report(
-                        place,
-                        name,
-                        Settings.render(Objects.requireNonNull(tenants.get(List.of(tenant)))),
-                        "a table");
-            }
-        }
-    }
-
-    private static void readTenant(
-            Settings settings, TomlTable table, String tenant, String file, Path directory) {
-        Map<String, ConfigKey<?>> keys = new TreeMap<>();
-        for (ConfigKey<?> key : TenantKeys.ALL) {
-            ConfigKey<?> own = TenantKeys.of(tenant, key);
-            keys.put(own.name(), own);
-        }
-        for (String part : table.keySet()) {
-            List<String> path = List.of(part);
-            String name = TenantKeys.SECTION + "." + tenant + "." + part;
-            Place place = filePlace(file, directory, table.inputPositionOf(path));
-            ConfigKey<?> key = keys.get(name);
-            if (key != null) {
-                settings.put(key, Objects.requireNonNull(table.get(path)), place);
-            } else {
-                settings.report(
-                        place,
-                        name,
-                        "a key that does not exist",
-                        nearest(name, keys.keySet()) + " (nearest name)");
-            }
-        }
-    }
-
     private static void readEnvironment(
             Settings settings, Map<String, String> environment, Path workingDirectory) {
         new TreeMap<>(environment)
                 .forEach((variable, text) -> {
                     Place place = new Place(1, "environment " + variable, 0, workingDirectory);
-                    ConfigKey<?> key = BY_VARIABLE.get(variable);
+                    String source = SourceKeys.nameIn(variable);
+                    Map<String, ConfigKey<?>> keys =
+                            source == null ? BY_VARIABLE : byVariable(new SourceKeys(source).all());
+                    ConfigKey<?> key = keys.get(variable);
                     if (key != null) {
+                        if (source != null) {
+                            settings.source(source);
+                        }
                         settings.put(key, key.type().fromText().apply(text), place);
                     } else if (looksLikeKey(variable)
                             && !OF_A_SERVICE.matcher(variable + "=" + text).matches()) {
@@ -292,7 +246,7 @@ public final class ConfigLoader {
                                 place,
                                 variable,
                                 "a variable of a key that does not exist",
-                                nearest(variable, BY_VARIABLE.keySet()) + " (nearest name)");
+                                nearest(variable, keys.keySet()) + " (nearest name)");
                     }
                 });
     }
@@ -331,11 +285,17 @@ public final class ConfigLoader {
         return SECTIONS.stream().anyMatch(section -> variable.startsWith(variable(section) + "_"));
     }
 
+    private static Map<String, ConfigKey<?>> byVariable(List<ConfigKey<?>> keys) {
+        Map<String, ConfigKey<?>> found = new TreeMap<>();
+        keys.forEach(key -> found.putIfAbsent(variable(key.name()), key));
+        return found;
+    }
+
     private static String variable(String name) {
         return ENVIRONMENT_PREFIX + name.replace('.', '_').toUpperCase(Locale.ROOT);
     }
 
-    private static String nearest(String name, Iterable<String> candidates) {
+    static String nearest(String name, Iterable<String> candidates) {
         String best = "";
         int bestDistance = Integer.MAX_VALUE;
         for (String candidate : candidates) {

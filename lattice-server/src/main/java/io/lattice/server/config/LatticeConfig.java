@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// ([ConfigRules]).
 ///
 /// Each section of `config/lattice.toml` has its own record. Related sections are grouped:
-/// [Storage] holds `durability`, `paths`, `backup` and `encryption`, and [Tuning] holds `raft`,
+/// [Storage] holds `durability`, `paths`, `backup`, `encryption` and `sources`, and [Tuning] holds `raft`,
 /// `batching`, `limits`, `admin` and `auth`. This record also has a direct accessor for each grouped
 /// section.
 ///
@@ -108,6 +108,11 @@ public record LatticeConfig(
     /// Returns the `backup` and `encryption` sections.
     public BackupConfig backup() {
         return storage.backup();
+    }
+
+    /// Returns the sections `sources.NAME` by name.
+    public Map<String, SourceConfig> sources() {
+        return storage.sources();
     }
 
     /// Returns the `raft` section.
@@ -318,8 +323,13 @@ public record LatticeConfig(
     }
 
     /// Groups the configuration sections `durability`, `paths`, `backup` and `encryption`.
-    public record Storage(Durability durability, Paths paths, BackupConfig backup) {
+    public record Storage(
+            Durability durability,
+            Paths paths,
+            BackupConfig backup,
+            Map<String, SourceConfig> sources) {
         public Storage {
+            sources = Map.copyOf(sources);
             Objects.requireNonNull(durability, "durability");
             Objects.requireNonNull(paths, "paths");
             Objects.requireNonNull(backup, "backup");

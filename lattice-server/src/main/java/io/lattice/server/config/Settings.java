@@ -39,6 +39,7 @@ final class Settings {
     private final Map<String, Raw> raw = new HashMap<>();
     private final Map<String, Place> sections = new HashMap<>();
     private final Set<String> tenants = new LinkedHashSet<>();
+    private final Set<String> sources = new LinkedHashSet<>();
     private final List<Located> located = new ArrayList<>();
     private final Set<String> broken = new HashSet<>();
     private final Place fallback;
@@ -66,6 +67,15 @@ final class Settings {
     /// Returns the names of the tenants that have a table, in file order.
     Set<String> tenants() {
         return tenants;
+    }
+
+    /// Records that a source with this name is configured.
+    void source(String name) {
+        sources.add(name);
+    }
+
+    Set<String> sources() {
+        return sources;
     }
 
     boolean has(ConfigKey<?> key) {

@@ -18,9 +18,13 @@ final class BackupStates {
     ///     installed
     static BackupState of(HostedTenant tenant, BackupConfig config, ImportProgress imports) {
         Keyspace state = tenant.state();
-        if (state.isArriving()) {
+        if (state.isLoading()) {
             return new BackupState.Arriving(
-                    state.markedSecond(), imports.lastSecond(tenant.tenant().name()));
+                    state.markedSecond(),
+                    // An adoption has an alert of its own.
+                    state.isAdopting()
+                            ? Instant.now().getEpochSecond()
+                            : imports.lastSecond(tenant.tenant().name()));
         }
         BackupState.Hold hold =
                 new BackupState.Hold(

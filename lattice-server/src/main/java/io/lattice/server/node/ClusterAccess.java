@@ -30,6 +30,8 @@ import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.BackupHandlers;
 import io.lattice.server.admin.TenantDirectory;
+import io.lattice.server.adoption.AdoptionHandlers;
+import io.lattice.server.adoption.AdoptionResources;
 import io.lattice.server.catalog.FollowedCatalog;
 import io.lattice.server.catalog.IdentityExchange;
 import io.lattice.server.catalog.LifeKeeper;
@@ -182,6 +184,12 @@ final class ClusterAccess implements AutoCloseable {
                 GroupsGrpc.getGreetMethod(),
                 (request, deadline) ->
                         greet(request.toBuilder().clearRemembered().build(), deadline));
+    }
+
+    /// Serves the calls about adoptions. This must precede [#offer].
+    void offerAdoptions(AdoptionResources resources) {
+        new AdoptionHandlers(parts.directory(), client, manifests.source(), resources)
+                .addTo(service);
     }
 
     /// Lets other nodes describe this one to their clients.

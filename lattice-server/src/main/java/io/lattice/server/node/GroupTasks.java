@@ -11,6 +11,7 @@ import io.lattice.gateway.maintenance.SpaceReclaimer;
 import io.lattice.gateway.routing.TenantFence;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.raft.GroupHandle;
+import io.lattice.server.adoption.GroupAdoptions;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.placement.GroupMoves;
 import java.util.List;
@@ -30,6 +31,7 @@ final class GroupTasks {
     private final CorruptionCheck corruptionCheck;
     private final CompletableFuture<Void> ready;
     private final GroupMoves moves;
+    private final GroupAdoptions adoptions;
     private final PeriodicTask placing;
     private final List<PeriodicTask> polls;
 
@@ -69,6 +71,7 @@ final class GroupTasks {
                         .thenCompose(_ -> publisher.identify())
                         .thenCompose(_ -> corruptionCheck.sound());
         this.moves = node.access().movesOf(name, raft, spaceKeeper::isOver);
+        this.adoptions = new GroupAdoptions(raft, residents, node.adoption(), spaceKeeper::isFull);
         this.placing =
                 node.logged("the check of moving tenants", GroupMoves.POLL_PAUSE, this::place);
         this.polls = polls(node, raft, residents);
@@ -82,6 +85,7 @@ final class GroupTasks {
         SetbackRecorder setbacks = new SetbackRecorder(raft, residents);
         return List.of(
                 placing,
+                node.logged("the check of adoptions", GroupAdoptions.POLL_PAUSE, adoptions::poll),
                 node.vital(
                         "the measuring of what tenants store",
                         SpaceKeeper.POLL_PAUSE,
@@ -147,6 +151,7 @@ final class GroupTasks {
         stopPublishing();
         readiness.close();
         moves.close();
+        adoptions.close();
         polls.forEach(PeriodicTask::stop);
     }
 

@@ -1,11 +1,14 @@
 package io.lattice.server.node;
 
 import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.server.adoption.AdoptionResources;
+import io.lattice.server.adoption.ScratchFiles;
 import io.lattice.server.config.LatticeConfig;
 import java.time.Duration;
 
@@ -28,6 +31,15 @@ record NodeContext(
 
     Pools pools() {
         return tenantPools.pools();
+    }
+
+    AdoptionResources adoption() {
+        return new AdoptionResources(
+                config.cluster().nodeId(),
+                config.sources(),
+                new ScratchFiles(config.paths().dataDir()),
+                RequestSize.bytesMax(config),
+                pools().of(Limit.LEASES));
     }
 
     /// Returns a task whose failures are logged.

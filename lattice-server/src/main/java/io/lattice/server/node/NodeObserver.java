@@ -10,6 +10,7 @@ import io.lattice.raft.metrics.PeerLink;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.admin.ImportProgress;
+import io.lattice.server.adoption.AdoptionVerdict;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.EtcdLog;
@@ -475,7 +476,8 @@ final class NodeObserver implements AutoCloseable {
                 view.keyspaces().get(tenant.keyspace()).markedSecond(),
                 view.auth(tenant.keyspace()).revision(),
                 view.alarms(tenant.keyspace()),
-                BackupStates.of(new HostedTenant(tenant, group.raft()), config.backup(), imports));
+                BackupStates.of(new HostedTenant(tenant, group.raft()), config.backup(), imports),
+                AdoptionVerdict.of(tenant.name(), view.keyspaces().get(tenant.keyspace())));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.inspect.ViewExchange;
 import io.lattice.gateway.inspect.Viewer;
+import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.inspect.GroupReport;
@@ -23,6 +24,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.health.GroupHealth;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.HostedTenant;
+import io.lattice.server.adoption.AdoptionVerdict;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.config.LatticeConfig;
@@ -337,6 +339,7 @@ final class NodeReports implements ViewExchange.Source {
         TenantBackup.State backup = tenant.getBackup().getState();
         return tenant.getAlarmsCount() > 0
                 || tenant.hasGapSeconds()
+                || tenant.getFollowing()
                 || (tenant.getQuotaBytes() > 0
                         && 2 * tenant.getStoredBytes() > tenant.getQuotaBytes())
                 || tenant.getBackup().getLagSeconds() > tenant.getBackup().getIntervalSeconds()
@@ -371,6 +374,9 @@ final class NodeReports implements ViewExchange.Source {
                                 .count(KeyRange.all(keyspace), report.getRevision()));
             }
         }
+        AdoptionStatus adoption = AdoptionVerdict.of(tenant.name(), hosted.state());
+        report.setFollowing(adoption.hasAdoption())
+                .setFollowingFails(!adoption.getProblem().isEmpty());
         long gapSecond = hosted.state().backup().getGapSecond();
         if (gapSecond > 0) {
             report.setGapSeconds(Instant.now().getEpochSecond() - gapSecond);

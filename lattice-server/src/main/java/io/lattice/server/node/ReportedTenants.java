@@ -39,6 +39,7 @@ final class ReportedTenants {
 
     private static boolean needsAttention(NodeSnapshot.Tenant tenant) {
         return tenant.alarms().values().stream().anyMatch(count -> count > 0)
+                || tenant.adoption().hasAdoption()
                 || switch (tenant.backup()) {
                     case BackupState.Off _ -> false;
                     case BackupState.Leftover _, BackupState.Arriving _ -> true;

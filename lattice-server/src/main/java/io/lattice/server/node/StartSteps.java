@@ -57,6 +57,8 @@ final class StartSteps {
 
         RaftHost raft = startRaft(node);
         HostedGroups groups = new HostedGroups(raft, node, manifests.agreed());
+        node.adoption().scratch().deleteLeftovers();
+        access.offerAdoptions(node.adoption());
         servePeers(access, raft, groups);
         // Opening the groups may take long, and liveness probes need a response in the meantime.
         NodeTelemetry telemetry =

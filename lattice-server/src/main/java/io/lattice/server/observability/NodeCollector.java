@@ -38,6 +38,7 @@ final class NodeCollector extends Collector {
         deadlines(families);
         tenants(families, snapshot);
         new BackupMetrics(families).add(snapshot.tenants());
+        AdoptionMetrics.add(families, snapshot.tenants());
         etcd.add(families, snapshot);
         families.histogram(
                 "lattice_wal_fsync_duration_seconds",

@@ -1,6 +1,7 @@
 package io.lattice.server.observability;
 
 import io.lattice.cp.cache.CacheState;
+import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.peer.Sickness;
@@ -208,7 +209,8 @@ public record NodeSnapshot(
             long changedSecond,
             long authRevision,
             List<AlarmMember> activeAlarms,
-            BackupState backup) {
+            BackupState backup,
+            AdoptionStatus adoption) {
         public Tenant {
             activeAlarms = List.copyOf(activeAlarms);
         }

@@ -115,6 +115,12 @@ public final class MoveRequests {
     }
 
     private static void requireMovable(String name, Route route, KeyspaceState state) {
+        if (state.getResidence().hasAdoption()) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s, which follows an etcd; allowed a tenant that serves clients"
+                            .formatted(name));
+        }
         if (state.getResidence().getState() == Residence.State.ARRIVING
                 || !route.leadsTo(state.getResidence())) {
             throw ClusterCatalog.refusal(

@@ -166,6 +166,9 @@ public final class TenantListing {
         if (!TenantSettings.isActive(document)) {
             return TenantStatus.State.SUSPENDED;
         }
+        if (residence.hasAdoption()) {
+            return TenantStatus.State.FOLLOWING;
+        }
         return residence.getState() == Residence.State.ARRIVING
                 ? TenantStatus.State.RESTORING
                 : TenantStatus.State.SERVING;

@@ -152,9 +152,14 @@ public final class Moments {
         return Instant.ofEpochSecond(second).toString();
     }
 
-    /// Describes for an error message the period that a jump of a clock has hidden.
+    /// Describes for an error message a period whose times cannot be mapped to revisions.
     public static String describe(ClockSetback setback) {
-        return "the revisions of %s to %s are not known, because a leader's clock had jumped"
-                .formatted(format(setback.getFirstSecond()), format(setback.getLastSecond()));
+        return "the revisions of %s to %s are not known, because %s"
+                .formatted(
+                        format(setback.getFirstSecond()),
+                        format(setback.getLastSecond()),
+                        setback.getLagging()
+                                ? "the copy was behind the etcd that it followed"
+                                : "a leader's clock had jumped");
     }
 }

@@ -19,7 +19,7 @@ import org.tomlj.TomlParseResult;
 class ReferenceFileTest {
     private static final Pattern COMMENTED_KEY =
             Pattern.compile(
-                    "(?m)^# ([a-z0-9_]+ = [\"\\[0-9tf].*|\\[tenants\\.tenant\\.acme]|\\[upgrade])$");
+                    "(?m)^# ([a-z0-9_]+ = [\"\\[0-9tf].*|\\[tenants\\.tenant\\.acme]|\\[upgrade]|\\[sources\\.prod])$");
 
     private static final String TENANT = "acme";
 
@@ -76,6 +76,7 @@ class ReferenceFileTest {
     private static List<ConfigKey<?>> allKeys() {
         List<ConfigKey<?>> all = new ArrayList<>(ConfigKeys.ALL);
         TenantKeys.ALL.forEach(key -> all.add(TenantKeys.of(TENANT, key)));
+        all.addAll(new SourceKeys("prod").all());
         return all;
     }
 

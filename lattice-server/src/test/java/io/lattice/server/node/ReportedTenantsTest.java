@@ -2,6 +2,7 @@ package io.lattice.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.server.observability.BackupState;
@@ -23,7 +24,8 @@ class ReportedTenantsTest {
                 1,
                 Collections.nCopies(
                         alarms, AlarmMember.newBuilder().setAlarm(AlarmType.NOSPACE).build()),
-                new BackupState.Off());
+                new BackupState.Off(),
+                AdoptionStatus.getDefaultInstance());
     }
 
     @Test

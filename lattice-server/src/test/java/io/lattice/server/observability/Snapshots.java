@@ -3,6 +3,7 @@ package io.lattice.server.observability;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.gateway.health.NodeHealth;
 import io.lattice.gateway.http.HealthEndpoints;
+import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.statemachine.keyspace.Operations;
@@ -94,7 +95,8 @@ final class Snapshots {
                                                 .setMemberID(0xa1)
                                                 .setAlarm(AlarmType.CORRUPT)
                                                 .build()),
-                                new BackupState.Off())),
+                                new BackupState.Off(),
+                                AdoptionStatus.getDefaultInstance())),
                 1,
                 6,
                 4,

@@ -58,6 +58,7 @@ final class AccessChecks {
                     ALARM,
                     BACKUP_MARK,
                     IMPORT_STEP,
+                    ADOPTION_STEP,
                     RESIDENCE_STEP,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,

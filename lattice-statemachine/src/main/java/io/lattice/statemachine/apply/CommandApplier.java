@@ -34,6 +34,7 @@ final class CommandApplier {
     private final LeaseOperations leaseOperations;
     private final AuthOperations authOperations;
     private final ImportOperations imports;
+    private final AdoptionOperations adoptions;
     private final ResidenceOperations residences;
     private final AccessChecks access;
     private final ResponseHeaders headers;
@@ -44,6 +45,7 @@ final class CommandApplier {
         this.leaseOperations = new LeaseOperations(lessor, headers);
         this.authOperations = new AuthOperations(tokens, headers);
         this.imports = new ImportOperations(lessor, tokens);
+        this.adoptions = new AdoptionOperations(lessor, imports);
         this.residences = new ResidenceOperations(lessor, imports, tokens);
         this.access = new AccessChecks(lessor);
     }
@@ -103,6 +105,8 @@ final class CommandApplier {
             case AUTH -> authOperations.apply(batch, keyspace, command.getAuth(), position.index());
             case BACKUP_MARK -> mark(batch, keyspace, command.getBackupMark());
             case IMPORT_STEP -> imports.apply(batch, keyspace, command.getImportStep());
+            case ADOPTION_STEP ->
+                    adoptions.apply(batch, keyspace, command.getAdoptionStep(), position.term());
             case RESIDENCE_STEP -> residences.apply(batch, keyspace, command.getResidenceStep());
             case CHANGE_MEMBERS ->
                     MemberOperations.change(

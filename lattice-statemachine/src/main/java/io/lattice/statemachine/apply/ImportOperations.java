@@ -46,14 +46,17 @@ final class ImportOperations {
         if (!keyspace.isArriving()) {
             return null;
         }
+        Refusal closed = keyspace.isAdopting() ? Refusal.ADOPTING : Refusal.ARRIVING;
         return switch (command.getOperationCase()) {
-            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, BACKUP_MARK ->
-                    Refusal.ARRIVING;
+            case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE -> closed;
+            case BACKUP_MARK -> keyspace.isFollowing() ? null : closed;
+            // Opening the copy would let two stores accept writes.
+            case IMPORT_STEP -> keyspace.isAdopting() ? closed : null;
             // The imported users protect the keyspace at once, so the importer may have to log in.
-            case AUTH -> command.getAuth().hasLogin() ? null : Refusal.ARRIVING;
+            case AUTH -> command.getAuth().hasLogin() ? null : closed;
             case LEASE_RENEW,
                     ALARM,
-                    IMPORT_STEP,
+                    ADOPTION_STEP,
                     RESIDENCE_STEP,
                     PUBLISH_MEMBER,
                     CHANGE_MEMBERS,
@@ -78,7 +81,7 @@ final class ImportOperations {
                 : new Outcome.Refused(refusal);
     }
 
-    private @Nullable Refusal arrive(EntryBatch batch, Keyspace before, ImportStep.Arrive arrive) {
+    @Nullable Refusal arrive(EntryBatch batch, Keyspace before, ImportStep.Arrive arrive) {
         String source = arrive.getSource();
         if (isMalformed(arrive)) {
             return Refusal.BAD_IMPORT;
@@ -120,14 +123,7 @@ final class ImportOperations {
             if (!arrive.getReplace() || batch.featureLevel() < FeatureLevel.IDENTITIES) {
                 return Refusal.IMPORT_CONFLICT;
             }
-            excludeImporters(after)
-                    .setSource(arrive.getSource())
-                    .setPosition(arrive.getPosition())
-                    .clearChangeRevision()
-                    .clearChangeSub()
-                    .clearWhole()
-                    .clearCopied()
-                    .setDiscarding(true);
+            beginDiscarding(after).setSource(arrive.getSource()).setPosition(arrive.getPosition());
         }
         if (after.getDiscarding()) {
             discardSome(batch, before, after);
@@ -136,12 +132,23 @@ final class ImportOperations {
         return null;
     }
 
+    /// Makes a residence forget its copy, which [#discardSome] then deletes.
+    static Residence.Builder beginDiscarding(Residence.Builder residence) {
+        return excludeImporters(residence)
+                .clearChangeRevision()
+                .clearChangeSub()
+                .clearWhole()
+                .clearCopied()
+                .setDiscarding(true);
+    }
+
     /// Makes the next part of every running importer fail, because it continues another state.
     private static Residence.Builder excludeImporters(Residence.Builder residence) {
         return residence.setImports(residence.getImports() + 1).clearImporter();
     }
 
-    private void discardSome(EntryBatch batch, Keyspace before, Residence.Builder residence) {
+    /// Deletes a bounded part of a copy, and notes the progress in `residence`.
+    void discardSome(EntryBatch batch, Keyspace before, Residence.Builder residence) {
         int keyspace = before.id();
         lessor.dropAll(batch, keyspace);
         byte[] last = batch.eraseKeys(keyspace, residence.getErasedKey().toByteArray());
@@ -165,7 +172,7 @@ final class ImportOperations {
         return text.length() > TEXT_CHARS_MAX;
     }
 
-    private @Nullable Refusal append(EntryBatch batch, Keyspace before, ImportStep.Append append) {
+    @Nullable Refusal append(EntryBatch batch, Keyspace before, ImportStep.Append append) {
         Residence known = before.residence();
         if (!before.isArriving()) {
             return Refusal.NOT_ARRIVING;

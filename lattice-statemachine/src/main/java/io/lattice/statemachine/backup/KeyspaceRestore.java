@@ -198,7 +198,7 @@ public final class KeyspaceRestore {
         return bump > 0 ? counters.atRevision(revision).compactedAt(revision) : counters;
     }
 
-    private static AuthState users(BoltFile database) throws IOException {
+    static AuthState users(BoltFile database) throws IOException {
         List<User> users = new ArrayList<>();
         List<Role> roles = new ArrayList<>();
         boolean[] enabled = {false};

@@ -28,11 +28,14 @@ public final class FeatureLevel {
     /// The level from which the step that gives data to a new owner keeps the clock's setbacks.
     public static final int KEPT_SETBACKS = 5;
 
+    /// The level from which a tenant may follow a running etcd.
+    public static final int ADOPTIONS = 6;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return KEPT_SETBACKS;
+        return ADOPTIONS;
     }
 }

@@ -56,6 +56,26 @@ public record Keyspace(
         return residence.getState() == Residence.State.ARRIVING;
     }
 
+    /// Returns whether the keyspace is arriving from a running etcd.
+    public boolean isAdopting() {
+        return residence.hasAdoption();
+    }
+
+    /// Returns whether such a keyspace has completed its first copy. From then on, it is inspected and backed up.
+    public boolean isFollowing() {
+        return isAdopting() && residence.getCopied();
+    }
+
+    /// Returns whether the keyspace is arriving, and is neither inspected nor backed up.
+    public boolean isLoading() {
+        return isArriving() && !isFollowing();
+    }
+
+    /// Returns whether an import has stored only a part of the keyspace's newest revision or of its first copy.
+    public boolean isIncomplete() {
+        return isArriving() && !residence.getWhole();
+    }
+
     /// Returns whether the keyspace belongs to this group. It may still be frozen or arriving.
     public boolean isResident() {
         return isResident(residence);

@@ -171,9 +171,15 @@ public final class Lessor {
     /// Removes the leases of a keyspace that have no keys.
     public void dropUnused(EntryBatch batch, int keyspace) {
         for (Lease lease : of(keyspace)) {
-            if (!keys.mayHaveKeys(lease.id())) {
-                drop(batch, lease);
-            }
+            dropIfUnused(batch, keyspace, lease.id().id());
+        }
+    }
+
+    /// Removes a lease if it exists and has no keys.
+    public void dropIfUnused(EntryBatch batch, int keyspace, long id) {
+        Lease lease = leases.get(new LeaseId(keyspace, id));
+        if (lease != null && !keys.mayHaveKeys(lease.id())) {
+            drop(batch, lease);
         }
     }
 
@@ -312,7 +318,11 @@ public final class Lessor {
     /// Handles a lease whose deadline has passed, and returns the number of deleted keys.
     private int expire(EntryBatch batch, Lease lease) {
         Keyspace keyspace = batch.keyspace(lease.id().keyspace());
-        if (keyspace.isArriving() ? keys.mayHaveKeys(lease.id()) : !keyspace.isServing()) {
+        boolean kept =
+                keyspace.isArriving()
+                        ? keyspace.isAdopting() || keys.mayHaveKeys(lease.id())
+                        : !keyspace.isServing();
+        if (kept) {
             // Deleting the keys would add a revision that the keyspace does not have elsewhere.
             lease.extendTo(
                     keyspace.isArriving()

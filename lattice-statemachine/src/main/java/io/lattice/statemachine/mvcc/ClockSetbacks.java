@@ -65,7 +65,8 @@ public final class ClockSetbacks {
         return bounded(Stream.concat(imported.stream(), own.stream()).distinct().toList());
     }
 
-    private static List<ClockSetback> bounded(List<ClockSetback> setbacks) {
+    /// Returns at most [#COUNT_MAX] setbacks that cover the given ones.
+    public static List<ClockSetback> bounded(List<ClockSetback> setbacks) {
         List<ClockSetback> kept = new ArrayList<>(setbacks);
         while (kept.size() > COUNT_MAX) {
             ClockSetback oldest = kept.removeFirst();

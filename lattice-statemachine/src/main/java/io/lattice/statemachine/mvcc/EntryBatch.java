@@ -188,6 +188,11 @@ public final class EntryBatch {
         return keyspace.markedAt(at);
     }
 
+    /// Gives the revisions from one on the time of this entry.
+    public void markTime(int keyspace, long revision) {
+        committed(marked(keyspace(keyspace), revision, second));
+    }
+
     /// Stores an imported time mark, unless the keyspace has one that is as recent.
     public void importTime(int keyspace, TimeMark mark) {
         committed(marked(keyspace(keyspace), mark.getRevision(), mark.getSecond()));

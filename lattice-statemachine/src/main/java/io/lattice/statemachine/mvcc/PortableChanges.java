@@ -1,6 +1,7 @@
 package io.lattice.statemachine.mvcc;
 
 import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.keyspace.Revision;
 
 /// Converts between stored records and [KeyChange], the form in which backups and imports carry a
@@ -27,6 +28,22 @@ public final class PortableChanges {
                         .setCreateRevision(RecordCodec.createRevision(record))
                         .setVersion(RecordCodec.version(record))
                         .setLease(RecordCodec.lease(record));
+    }
+
+    /// Returns the change that a record or an event of etcd describes.
+    public static KeyChange of(Revision at, KeyValue record, boolean deleted) {
+        KeyChange.Builder change =
+                KeyChange.newBuilder()
+                        .setRevision(at.main())
+                        .setSub(at.sub())
+                        .setKey(record.getKey());
+        return deleted
+                ? change.setDeleted(true).build()
+                : change.setValue(record.getValue())
+                        .setCreateRevision(record.getCreateRevision())
+                        .setVersion(record.getVersion())
+                        .setLease(record.getLease())
+                        .build();
     }
 
     /// Returns whether a store can hold the change.

@@ -46,6 +46,14 @@ public enum Refusal {
     ARRIVING(
             Code.UNAVAILABLE,
             "lattice: the tenant is being restored or is a standby: it serves no clients yet"),
+    /// The tenant is a copy of a running etcd.
+    ADOPTING(
+            Code.FAILED_PRECONDITION,
+            "lattice: the tenant is a copy of a running etcd, which its clients must use; see `lattice adopt status`"),
+    /// The copy of a running etcd is not at a state that etcd has had.
+    COPY_INCOMPLETE(
+            Code.UNAVAILABLE,
+            "lattice: the tenant's copy of etcd is not complete; see `lattice adopt status`"),
     /// The group does not apply the tenant's commands, or does not have the tenant. The request has
     /// left no trace, so it may be sent again.
     FENCED(

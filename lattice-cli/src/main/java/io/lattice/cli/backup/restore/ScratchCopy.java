@@ -1,7 +1,6 @@
 package io.lattice.cli.backup.restore;
 
 import io.lattice.cli.terminal.Progress;
-import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
@@ -21,6 +20,9 @@ import java.util.Map;
 /// A tenant's data in a temporary store, from which it can be read, exported or saved. The history
 /// that its compaction frees is gone, so two copies of one point hold the same records.
 public final class ScratchCopy implements Closeable {
+
+    /// etcd 3.7 stores the same buckets as 3.6, which refuses a file of a later version.
+    private static final String STORAGE_VERSION = "3.6.0";
 
     private final Scratch scratch;
     private final StateStore store;
@@ -83,11 +85,7 @@ public final class ScratchCopy implements Closeable {
                     new BufferedOutputStream(Files.newOutputStream(unfinished), 1 << 20)) {
                 // The history is traversed twice.
                 progress.begin("writing " + file.getFileName(), 2 * changes());
-                new KeyspaceSnapshot(
-                                view,
-                                keyspace,
-                                MaintenanceService.STORAGE_VERSION,
-                                () -> progress.advance(1))
+                new KeyspaceSnapshot(view, keyspace, STORAGE_VERSION, () -> progress.advance(1))
                         .carrying(carried)
                         .writeFile(out);
             }

@@ -114,7 +114,7 @@ public final class BackupShipper implements AutoCloseable {
                 .filter(tenant ->
                         tenant.group().view().isReadyLeader()
                                 && tenant.group().has(FeatureLevel.BACKUPS)
-                                && tenant.state().isServing())
+                                && (tenant.state().isServing() || tenant.state().isFollowing()))
                 .toList();
     }
 

@@ -133,7 +133,7 @@ final class LastSegments {
         Keyspace state = tenant.state();
         return tenant.group().has(FeatureLevel.BACKUPS)
                 && state.isResident()
-                && !state.isArriving()
+                && !state.isLoading()
                 && !state.isUnused()
                 && (Schedule.hasChanged(state) || !HostedTenant.isRestorable(state.backup()));
     }

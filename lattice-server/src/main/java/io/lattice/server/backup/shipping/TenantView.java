@@ -22,9 +22,16 @@ import java.util.concurrent.CancellationException;
 record TenantView(HostedTenant tenant, StateStore store, ReadView view) implements AutoCloseable {
 
     /// Takes a view of the latest state.
+    ///
+    /// @throws CancellationException if only a part of a followed etcd's newest revision has arrived
     static TenantView of(HostedTenant tenant) {
         StateStore store = tenant.group().store();
-        return new TenantView(tenant, store, store.view());
+        TenantView taken = new TenantView(tenant, store, store.view());
+        if (taken.state().isIncomplete()) {
+            taken.close();
+            throw new CancellationException("the newest revision is incomplete");
+        }
+        return taken;
     }
 
     /// Returns a second reference to the same state, which has to be closed too.

@@ -17,6 +17,7 @@ const BACKUP_STATES = {
 function Name({ tenant }) {
   return html`
     <b>${tenant.name}</b> ${tenant.suspended && html`<span class="badge warn">suspended</span>`}
+    ${tenant.following && html`<span class="badge accent">follows etcd</span>`}
     ${tenant.alarms?.map((alarm) => html`<span class="badge bad">${alarm}</span>`)}`;
 }
 

@@ -1,0 +1,69 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.Confirmation;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.admin.CancelAdoptionRequest;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/// Implements `lattice adopt cancel`.
+@Command(
+        name = "cancel",
+        sortOptions = false,
+        description = {
+            "Stop following etcd, and delete the tenant's copy of it.",
+            "etcd and the copy's backup stay as they are."
+        })
+final class AdoptCancelCommand extends AdminCommand {
+    @Mixin private AdoptingTenant tenant = new AdoptingTenant();
+
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    AdoptCancelCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        AdoptionStatus status = tenant.describe(cluster);
+        if (!status.hasAdoption()) {
+            say(
+                    status,
+                    "tenant %s follows no etcd, so nothing was changed"
+                            .formatted(status.getTenant()));
+            return;
+        }
+        if (status.getState() != AdoptionStatus.State.CANCELLING) {
+            confirmation.require(question(status));
+        }
+        CancelAdoptionRequest request =
+                CancelAdoptionRequest.newBuilder()
+                        .setTenant(status.getTenant())
+                        .setId(status.getAdoption().getId())
+                        .build();
+        do {
+            status = cluster.admin(admin -> admin.cancelAdoption(request));
+        } while (waitsFor(
+                status.getState() == AdoptionStatus.State.CANCELLING
+                        ? "the copy to be deleted"
+                        : ""));
+        say(status, "the copy in tenant %s is deleted".formatted(status.getTenant()));
+    }
+
+    private static String question(AdoptionStatus status) {
+        String warning =
+                status.getProblem().isEmpty()
+                        ? ""
+                        : "The copy may have data that etcd has lost (%s). "
+                                .formatted(status.getProblem());
+        return "%sDelete the copy of %s in tenant %s, at revision %d?"
+                .formatted(
+                        warning,
+                        status.getAdoption().getSource(),
+                        status.getTenant(),
+                        status.getRevision());
+    }
+}

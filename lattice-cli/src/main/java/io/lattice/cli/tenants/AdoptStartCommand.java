@@ -1,0 +1,45 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.admin.StartAdoptionRequest;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// Implements `lattice adopt start`.
+@Command(
+        name = "start",
+        sortOptions = false,
+        description = {
+            "Copy a running etcd into an unused tenant, and follow it.",
+            "The nodes do the work, and change nothing in etcd. The tenant gets etcd's users."
+        })
+final class AdoptStartCommand extends AdminCommand {
+    @Parameters(
+            paramLabel = "SOURCE",
+            description = "The NAME of a section [sources.NAME] in the nodes' configuration.")
+    private String source = "";
+
+    @Mixin private AdoptingTenant tenant = new AdoptingTenant();
+
+    AdoptStartCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        StartAdoptionRequest request =
+                StartAdoptionRequest.newBuilder()
+                        .setTenant(tenant.name())
+                        .setSource(source)
+                        .build();
+        AdoptionStatus status = cluster.admin(admin -> admin.startAdoption(request));
+        say(
+                status,
+                "tenant %1$s follows the source %2$s; `lattice adopt status --tenant %1$s` shows the progress"
+                        .formatted(status.getTenant(), source));
+    }
+}

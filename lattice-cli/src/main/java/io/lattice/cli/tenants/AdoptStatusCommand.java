@@ -1,0 +1,102 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.ClusterCommand;
+import io.lattice.cli.terminal.Table;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.store.Adoption;
+import io.lattice.proto.store.AdoptionReport;
+import io.lattice.proto.store.HashComparison;
+import io.lattice.server.time.Moments;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.Locale;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+
+/// Implements `lattice adopt status`.
+@Command(
+        name = "status",
+        sortOptions = false,
+        description = {
+            "Show how far a tenant has followed etcd, and whether both are equal.",
+            "The exit status is 1 unless the copy is up to date and verified."
+        })
+final class AdoptStatusCommand extends ClusterCommand {
+    @Mixin private AdoptingTenant tenant = new AdoptingTenant();
+
+    AdoptStatusCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    protected int run() throws IOException, InterruptedException {
+        try (EtcdClient cluster = new EtcdClient(address(null))) {
+            AdoptionStatus status = tenant.describe(cluster);
+            print(
+                    status,
+                    out -> {
+                        if (status.hasAdoption()) {
+                            printFacts(status, out);
+                        }
+                        out.println(verdict(status));
+                    });
+            return status.getVerified() ? ExitCode.OK : ExitCode.SOFTWARE;
+        }
+    }
+
+    private static void printFacts(AdoptionStatus status, PrintWriter out) {
+        Adoption adoption = status.getAdoption();
+        AdoptionReport report = adoption.getReport();
+        out.printf(
+                "Tenant:  %s, %s%n",
+                status.getTenant(), status.getState().name().toLowerCase(Locale.ROOT));
+        out.printf(
+                "Source:  %s, cluster %x, since %s%n",
+                adoption.getSource(),
+                adoption.getClusterId(),
+                Moments.format(adoption.getStartedSecond()));
+        if (!report.getEndpoint().isEmpty()) {
+            out.printf(
+                    "etcd:    last seen at revision %d with %s (%s, version %s)%n",
+                    report.getRevision(),
+                    Table.bytes(report.getUsedBytes()),
+                    report.getEndpoint(),
+                    report.getVersion());
+        }
+        out.printf(
+                "Copy:    at revision %d with %s%n",
+                status.getRevision(), Table.bytes(status.getStoredBytes()));
+        if (report.getCurrentSecond() > 0) {
+            out.printf("Lag:     it has all that etcd had %d s ago%n", status.getLagSeconds());
+        }
+        if (report.hasComparison()) {
+            HashComparison last = report.getComparison();
+            out.printf(
+                    "HashKV:  %s at revision %d, compared %s%n",
+                    last.getOwnHash() == last.getSourceHash() ? "equal" : "different",
+                    last.getRevision(),
+                    Moments.format(last.getSecond()));
+        }
+        out.println();
+    }
+
+    private static String verdict(AdoptionStatus status) {
+        if (status.getVerified()) {
+            return "The copy is up to date and verified.";
+        }
+        return switch (status.getState()) {
+            case NONE -> "Tenant %s follows no etcd.".formatted(status.getTenant());
+            case CANCELLING -> "The copy is being deleted.";
+            case STOPPED ->
+                    "PROBLEM: %s.%nThe copy stays as it is. To follow etcd again, start in another tenant, or cancel and start."
+                            .formatted(status.getProblem());
+            case COPYING, FOLLOWING, UNRECOGNIZED ->
+                    status.getProblem().isEmpty()
+                            ? "Waiting for %s.".formatted(status.getWaitingFor())
+                            : "PROBLEM: %s.".formatted(status.getProblem());
+        };
+    }
+}

@@ -1,0 +1,138 @@
+package io.lattice.it.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.EtcdKind;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCertificates;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import io.lattice.it.recovery.Manual;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.etcdserverpb.RangeRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The commands of docs/adopt.md work as they are written.
+class AdoptPageTest {
+    @RegisterExtension final Clusters clusters = new Clusters();
+
+    @TempDir Path folder;
+
+    private final List<Manual.Block> blocks = new ArrayList<>(Manual.blocksOf("adopt.md"));
+
+    @Test
+    void anEtcdIsFollowedInspectedAndRestoredToASecond() throws IOException {
+        TestCluster etcd = clusters.secure("page-etcd", new EtcdKind(true), 1);
+        TestCertificates tls = Objects.requireNonNull(etcd.tls());
+        Files.writeString(tls.folder().resolve("password"), "secret\n");
+        String source =
+                next("[sources.prod]")
+                        .replaceFirst("https://etcd1.*2379", etcd.endpoints())
+                        .replace("/etc/lattice/etcd", tls.folder().toString());
+        Trial trial =
+                new Trial(
+                        etcd,
+                        clusters.plain(
+                                "page",
+                                new LatticeKind(
+                                        source
+                                                + "\n"
+                                                + Trial.backup(
+                                                        Files.createDirectory(
+                                                                folder.resolve("backup")))),
+                                1),
+                        "trial");
+        trial.etcdctl("put", "/config/flags", "first");
+
+        shell(trial, next("adopt start"));
+        trial.await("the copy is verified", AdoptionStatus::getVerified);
+        assertThat(shell(trial, next("adopt status"))).contains("equal at revision 2", "verified");
+        trial.awaitSaved(_ -> true);
+        etcd.client(0).grantWithKeys(7, 3_600, "leased", 1);
+        trial.etcdctl("put", "/config/flags", "second");
+        trial.await("the change is copied", status -> status.getRevision() == 4);
+        Instant then = timeWithoutLag(trial);
+        int hash = etcd.client(0).hashKv(0).getHash();
+        trial.etcdctl("put", "/config/flags", "mistake");
+        trial.await("the mistake is copied", status -> status.getRevision() == 5);
+        trial.awaitSaved(_ -> true);
+
+        assertThat(shell(trial, next("lattice du"))).contains("config", "second", "mistake");
+        var copy = KVGrpc.newBlockingStub(trial.copy(0));
+        var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("/config/flags"));
+        assertThatThrownBy(() -> copy.put(Trial.put("k", 1).build()))
+                .hasMessageContaining("a copy of a running etcd");
+        assertThatThrownBy(() -> copy.range(read.build()))
+                .hasMessageContaining("a copy of a running etcd");
+        assertThat(copy.range(read.setSerializable(true).build()).getCount()).isEqualTo(1);
+        assertThat(shell(trial, "! lattice tenant promote trial 2>&1"))
+                .contains("a copy of a running etcd");
+
+        shell(
+                trial,
+                next("--output etcd.db")
+                        .replace("/mnt/backup", "backup")
+                        .replace("14:05", then.toString()));
+        trial.restoreEtcd(folder.resolve("etcd.db"));
+        assertThat(etcd.client(0).hashKv(0).getHash()).isEqualTo(hash);
+        assertThat(trial.etcdctl("lease", "timetolive", "7")).contains("TTL(3600s)");
+        trial.awaitProblem("etcd was restored");
+
+        shell(trial, "echo y | " + next("adopt cancel"));
+        assertThat(copy.put(Trial.put("k", 1).build()).getHeader().getRevision()).isEqualTo(2);
+        trial.awaitSaved(mark -> mark.getRevision() == 2);
+        assertThat(blocks).isEmpty();
+    }
+
+    /// Returns a second that no later period of lag can cover.
+    private static Instant timeWithoutLag(Trial trial) {
+        trial.awaitSaved(mark ->
+                mark.getSetbacksList().stream()
+                        .allMatch(
+                                period -> period.getLastSecond() < Instant.now().getEpochSecond()));
+        Instant time = Trial.nextSecond();
+        trial.await(
+                "the copy is current",
+                status ->
+                        status.getAdoption().getReport().getCurrentSecond()
+                                >= time.getEpochSecond());
+        return time;
+    }
+
+    private String next(String words) {
+        String text = blocks.removeFirst().text();
+        assertThat(text).contains(words);
+        return text;
+    }
+
+    private String shell(Trial trial, String script) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                "env",
+                                "-C",
+                                folder.toString(),
+                                "ETCDCTL_ENDPOINTS=" + trial.lattice().endpoints(),
+                                "bash",
+                                "-ec",
+                                "program=(\"$@\"); lattice() { \"${program[@]}\" \"$@\"; }\n"
+                                        + script,
+                                "bash"));
+        command.addAll(Tools.lattice());
+        return Command.run(Trial.LIMIT, command).orThrow().out();
+    }
+}

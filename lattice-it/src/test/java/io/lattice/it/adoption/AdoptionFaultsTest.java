@@ -1,0 +1,236 @@
+package io.lattice.it.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.EtcdKind;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.HashKVRequest;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A source that cannot be followed is named, and the copy never mixes two histories.
+@Tag("faults")
+class AdoptionFaultsTest {
+    @RegisterExtension final Clusters clusters = new Clusters();
+
+    @TempDir Path folder;
+
+    private Trial prepare(String name, String sections) {
+        TestCluster etcd = clusters.plain(name + "-etcd", new EtcdKind(true), 1);
+        return new Trial(
+                etcd,
+                clusters.plain(
+                        name,
+                        new LatticeKind(Trial.source("prod", etcd.endpoints()) + sections),
+                        1),
+                "default");
+    }
+
+    private static void write(Trial trial, int revisions, int bytes) {
+        try (var threads = Executors.newFixedThreadPool(16)) {
+            IntStream.range(0, revisions)
+                    .mapToObj(i ->
+                            CompletableFuture.supplyAsync(
+                                    () ->
+                                            trial.etcd()
+                                                    .client(0)
+                                                    .kv(60)
+                                                    .put(Trial.put("key" + i % 500, bytes).build()),
+                                    threads))
+                    .toList()
+                    .forEach(put -> assertThat(put.join().hasHeader()).isTrue());
+        }
+    }
+
+    private static void reconfigure(Trial trial, UnaryOperator<String> change) throws IOException {
+        Path config = trial.lattice().node(0).config();
+        trial.lattice().kill(0);
+        Files.writeString(config, change.apply(Files.readString(config)));
+        trial.lattice().startAll();
+    }
+
+    @Test
+    void aStartThatCannotWorkChangesNothing() throws IOException {
+        Trial trial =
+                prepare("refusals", Trial.tenant("small") + "backend_quota_bytes = 1048576\n");
+        reconfigure(trial, text -> text + Trial.source("self", trial.lattice().endpoints()));
+        write(trial, 3, 1 << 20);
+        var alarm =
+                AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                        .setAlarm(AlarmType.NOSPACE)
+                        .setMemberID(1);
+
+        assertThatThrownBy(() -> trial.start("prdo"))
+                .hasMessageContaining(
+                        "found no section [sources.prdo] in its configuration; allowed prod, self");
+        assertThatThrownBy(() -> trial.start("self"))
+                .hasMessageContaining("this or another Lattice cluster");
+        var _ = trial.etcd().client(0).maintenance(30).alarm(alarm.build());
+        assertThatThrownBy(() -> trial.start("prod"))
+                .hasMessageContaining("found the alarm NOSPACE");
+        trial.etcdctl("alarm", "disarm");
+        assertThatThrownBy(() -> new Trial(trial.etcd(), trial.lattice(), "small").start("prod"))
+                .hasMessageContaining("allowed 1048576, the quota of tenant small");
+        assertThat(
+                        trial.lattice()
+                                .client(0)
+                                .kv(30)
+                                .put(Trial.put("own", 1).build())
+                                .getHeader()
+                                .getRevision())
+                .isEqualTo(2);
+        assertThatThrownBy(() -> trial.start("prod")).hasMessageContaining("has or had data");
+        assertThat(trial.etcd().client(0).revision()).isEqualTo(4);
+    }
+
+    private Trial prepareTenant(String name, String sections) {
+        Trial trial = prepare(name, Trial.tenant("copy") + sections);
+        return new Trial(trial.etcd(), trial.lattice(), "copy");
+    }
+
+    @Test
+    void aRestoredOrCompactedSourceStopsTheCopyWhichCanBeginAgain() throws IOException {
+        Trial trial = prepareTenant("restored", "");
+        Path snapshot = folder.resolve("etcd.db");
+        write(trial, 5, 10);
+        trial.etcdctl("snapshot", "save", snapshot.toString());
+        write(trial, 5, 10);
+        trial.start("prod");
+        trial.awaitEqual();
+
+        // The restored etcd overtakes both the revision and the Raft index.
+        trial.lattice().kill(0);
+        trial.restoreEtcd(snapshot);
+        write(trial, 500, 10);
+        trial.lattice().startAll();
+        requireStopped(trial, "restored or has lost data: its revision 11 differs", 11);
+
+        trial.restoreEtcd(snapshot);
+        requireStopped(trial, "found revision 6; allowed 506 or more", 506);
+
+        trial.lattice().kill(0);
+        write(trial, 3, 10);
+        trial.etcdctl("compact", "8");
+        trial.lattice().startAll();
+        requireStopped(trial, "found the compact revision 8; allowed 6 or less", 6);
+    }
+
+    private static void requireStopped(Trial trial, String words, long revision) {
+        trial.awaitProblem(words);
+        assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.STOPPED);
+        assertThat(trial.status().getRevision()).isEqualTo(revision);
+        assertThatThrownBy(() -> trial.start("prod")).hasMessageContaining(words);
+        var _ = trial.run("adopt", "cancel", "--yes").orThrow();
+        trial.start("prod");
+        trial.awaitEqual();
+    }
+
+    @Test
+    void aValueThatChangedOnEtcdsDiskIsFound() throws IOException {
+        Trial trial = prepareTenant("damaged", "");
+        trial.etcdctl("put", "k", "right-value");
+        write(trial, 2, 10);
+        trial.start("prod");
+        trial.awaitEqual();
+
+        trial.etcd().kill(0);
+        Path database = trial.etcd().node(0).directory().resolve("data/member/snap/db");
+        Files.writeString(
+                database,
+                Files.readString(database, StandardCharsets.ISO_8859_1)
+                        .replace("right-value", "wrong-value"),
+                StandardCharsets.ISO_8859_1);
+        trial.etcd().startNode(0);
+
+        trial.awaitProblem("the hashes differ at revision 4");
+        assertThat(trial.run("adopt", "status").exit()).isEqualTo(1);
+        List<String> status = new ArrayList<>(Tools.lattice());
+        status.addAll(List.of("status", "--endpoints=" + trial.lattice().endpoints()));
+        assertThat(Command.run(Trial.LIMIT, status).out())
+                .contains("Tenant copy is not known to equal");
+        try (InputStream metrics =
+                URI.create(
+                                "http://127.0.0.1:%d/metrics"
+                                        .formatted(trial.lattice().node(0).metricsPort()))
+                        .toURL()
+                        .openStream()) {
+            assertThat(metrics)
+                    .asString(StandardCharsets.UTF_8)
+                    .contains(
+                            "lattice_adoption_failing{tenant=\"copy\"} 1",
+                            "lattice_adoption_verified{tenant=\"copy\"} 0");
+        }
+    }
+
+    @Test
+    void anInterruptedFirstCopyBeginsAgainAndALongOutageIsCaughtUp() throws IOException {
+        Path backup = Files.createDirectory(folder.resolve("backup"));
+        Trial trial =
+                prepareTenant(
+                        "outage", Trial.backup(backup) + "[limits]\nrequest_bytes = 200000\n");
+        write(trial, 30, 100_000);
+        write(trial, 1, 300_000);
+        trial.start("prod");
+        trial.awaitProblem("allowed 200000 (limits.request_bytes)");
+        assertThat(trial.status().getRevision()).isBetween(2L, 31L);
+        assertThatThrownBy(() ->
+                        MaintenanceGrpc.newBlockingStub(trial.copy(0))
+                                .hashKV(HashKVRequest.getDefaultInstance()))
+                .hasMessageContaining("is not complete");
+        trial.etcdctl("del", "key1");
+        trial.etcdctl("put", "k", "v");
+        trial.etcdctl("compact", "--physical", "34");
+        reconfigure(trial, text -> text.replace("request_bytes = 200000", ""));
+        trial.awaitEqual();
+        trial.awaitSaved(_ -> true);
+
+        trial.lattice().kill(0);
+        Instant killed = Instant.now();
+        write(trial, 6_000, 10);
+        Instant missed = Trial.nextSecond();
+        Await.until(
+                "the lag is beyond the tolerance",
+                Trial.LIMIT,
+                () -> Instant.now().isAfter(killed.plusSeconds(6)));
+        trial.lattice().startAll();
+        trial.awaitEqual();
+        trial.awaitSaved(_ -> true);
+
+        assertThat(trial.lattice().process(0).logText()).contains("from revision 6034");
+        assertThat(
+                        trial.run(
+                                        "backup",
+                                        "restore",
+                                        "--from=" + backup,
+                                        "--at=" + missed,
+                                        "--into=default")
+                                .err())
+                .contains("the copy was behind the etcd");
+    }
+}

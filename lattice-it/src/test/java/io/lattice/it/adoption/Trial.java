@@ -1,0 +1,230 @@
+package io.lattice.it.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Splitter;
+import com.google.protobuf.ByteString;
+import io.grpc.ClientInterceptor;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.Etcdctl;
+import io.lattice.it.cluster.NodeClient;
+import io.lattice.it.cluster.TenantChannels;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.admin.BackupStatusRequest;
+import io.lattice.proto.admin.DescribeAdoptionRequest;
+import io.lattice.proto.admin.StartAdoptionRequest;
+import io.lattice.proto.admin.TenantBackup;
+import io.lattice.proto.admin.TenantName;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthenticateRequest;
+import io.lattice.proto.etcdserverpb.HashKVRequest;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.store.BackupMark;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/// An etcd, and a tenant of a Lattice cluster that follows it.
+record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
+    static final Duration LIMIT = Duration.ofMinutes(2);
+
+    /// Returns a section with a source.
+    static String source(String name, String endpoints) {
+        return "[sources.%s]\nendpoints = [\"%s\"]\ncompare_interval = \"1s\"\n"
+                .formatted(name, endpoints.replace(",", "\", \""));
+    }
+
+    static String tenant(String name) {
+        return "[tenants.tenant.%1$s]\nidentities = [\"%1$s\"]\n".formatted(name);
+    }
+
+    static String backup(Path folder) {
+        return "[backup]\nto = \"%s\"\ninterval = \"1s\"\n".formatted(folder);
+    }
+
+    static PutRequest.Builder put(String key, int bytes) {
+        return PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setValue(ByteString.copyFrom(randomBytes(bytes)));
+    }
+
+    private static byte[] randomBytes(int count) {
+        byte[] bytes = new byte[count];
+        ThreadLocalRandom.current().nextBytes(bytes);
+        return bytes;
+    }
+
+    /// Waits until the next second has begun, and returns it.
+    static Instant nextSecond() {
+        Instant next = Instant.ofEpochSecond(Instant.now().getEpochSecond() + 1);
+        Await.until("the next second", LIMIT, () -> Instant.now().isAfter(next));
+        return next;
+    }
+
+    String etcdctl(String... arguments) {
+        return new Etcdctl(etcd.endpoints(), etcd.tls()).run(arguments).orThrow().out();
+    }
+
+    /// Runs a command for the tenant.
+    Command.Result run(String... arguments) {
+        List<String> command = new ArrayList<>(Tools.lattice());
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("--tenant=" + tenant, "--endpoints=" + lattice.endpoints()));
+        return Command.run(LIMIT, command);
+    }
+
+    AdminGrpc.AdminBlockingStub admin() {
+        return AdminGrpc.newBlockingStub(lattice.client(lattice.awaitLeader()).channel())
+                .withDeadlineAfter(30, TimeUnit.SECONDS);
+    }
+
+    /// Returns a channel to the tenant on one node.
+    io.grpc.Channel copy(int node) {
+        return TenantChannels.of(lattice, node, tenant);
+    }
+
+    void start(String source) {
+        var _ =
+                admin().startAdoption(
+                                StartAdoptionRequest.newBuilder()
+                                        .setTenant(tenant)
+                                        .setSource(source)
+                                        .build());
+    }
+
+    AdoptionStatus status() {
+        return admin().describeAdoption(
+                        DescribeAdoptionRequest.newBuilder().setTenant(tenant).build());
+    }
+
+    AdoptionStatus await(String what, Predicate<AdoptionStatus> condition) {
+        AdoptionStatus[] last = {AdoptionStatus.getDefaultInstance()};
+        Await.until(
+                what,
+                LIMIT,
+                () -> {
+                    last[0] = status();
+                    return condition.test(last[0]);
+                },
+                () -> last[0] + lattice.logTails());
+        return last[0];
+    }
+
+    void awaitProblem(String words) {
+        assertThat(await(words, status -> status.getProblem().contains(words)).getVerified())
+                .isFalse();
+    }
+
+    /// Waits until the copy is verified at etcd's newest revision, and every node has etcd's hash.
+    void awaitEqual() {
+        NodeClient source = etcd.client(etcd.awaitLeader());
+        long revision = source.linearizableProbe().getHeader().getRevision();
+        await(
+                "revision " + revision + " is verified",
+                status ->
+                        status.getVerified()
+                                && status.getAdoption().getReport().getComparison().getRevision()
+                                        >= revision);
+        for (int node = 0; node < lattice.size(); node++) {
+            var own = MaintenanceGrpc.newBlockingStub(copy(node)).withInterceptors(login());
+            Await.until(
+                    "node " + node + " has etcd's hash",
+                    LIMIT,
+                    () ->
+                            own.hashKV(HashKVRequest.getDefaultInstance()).getHash()
+                                    == source.hashKv(0).getHash(),
+                    lattice::logTails);
+        }
+    }
+
+    /// Logs in to the copy as root if etcd has TLS. Those of the tests then also have users.
+    ClientInterceptor login() {
+        Metadata headers = new Metadata();
+        if (etcd.tls() != null) {
+            headers.put(
+                    Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+                    token("root", "secret"));
+        }
+        return MetadataUtils.newAttachHeadersInterceptor(headers);
+    }
+
+    String token(String user, String password) {
+        return AuthGrpc.newBlockingStub(copy(lattice.awaitLeader()))
+                .authenticate(
+                        AuthenticateRequest.newBuilder()
+                                .setName(user)
+                                .setPassword(password)
+                                .build())
+                .getToken();
+    }
+
+    long leases() {
+        return admin().getTenant(TenantName.newBuilder().setName(tenant).build()).getLeases();
+    }
+
+    /// Waits until the backup has the copy's newest revision and all that was requested.
+    void awaitSaved(Predicate<BackupMark> condition) {
+        Await.until(
+                "the copy is backed up",
+                LIMIT,
+                () ->
+                        admin()
+                                .backupStatus(BackupStatusRequest.getDefaultInstance())
+                                .getTenantsList()
+                                .stream()
+                                .anyMatch(found ->
+                                        found.getTenant().equals(tenant)
+                                                && found.getState() == TenantBackup.State.OK
+                                                && found.getMark().getRevision()
+                                                        == found.getRevision()
+                                                && found.getMark().getServedRequests()
+                                                        == found.getMark().getRequests()
+                                                && condition.test(found.getMark())),
+                lattice::logTails);
+    }
+
+    /// Replaces the data of all of etcd's members by a snapshot. The cluster keeps its ID.
+    void restoreEtcd(Path snapshot) throws IOException {
+        for (int member = 0; member < etcd.size(); member++) {
+            List<String> running =
+                    Splitter.on('\0')
+                            .splitToList(
+                                    Files.readString(
+                                            Path.of(
+                                                    "/proc/"
+                                                            + etcd.process(member).pid()
+                                                            + "/cmdline")));
+            String etcdutl = running.getFirst().replaceFirst(".*/etcd", "etcdutl");
+            List<String> restore =
+                    new ArrayList<>(
+                            List.of(
+                                    Tools.pinned(etcdutl).toString(),
+                                    "snapshot",
+                                    "restore",
+                                    snapshot.toString()));
+            running.stream()
+                    .filter(option ->
+                            option.matches(
+                                    "--(name|data-dir|initial-cluster|initial-cluster-token|initial-advertise-peer-urls)=.*"))
+                    .forEach(restore::add);
+            etcd.kill(member);
+            TestCluster.deleteTree(etcd.node(member).directory().resolve("data"));
+            var _ = Command.run(LIMIT, restore).orThrow();
+        }
+        etcd.startAll();
+    }
+}

@@ -1,0 +1,60 @@
+package io.lattice.server.adoption;
+
+import io.lattice.gateway.admission.Route;
+import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.proto.command.AdoptionStep;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.store.Adoption;
+import io.lattice.proto.store.Residence;
+import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
+import java.time.Duration;
+
+/// One attempt to follow an etcd, as the leader of one term works on it. Thread-safe.
+record AdoptedTenant(String name, GroupHandle group, Route route, long id, long term) {
+
+    private static final Duration STEP_TIMEOUT = Duration.ofSeconds(30);
+
+    static AdoptedTenant of(Tenant tenant, GroupHandle group, long id) {
+        return new AdoptedTenant(tenant.name(), group, tenant.route(), id, group.view().term());
+    }
+
+    int keyspace() {
+        return route.keyspace();
+    }
+
+    Keyspace state() {
+        return group.keyspace(keyspace());
+    }
+
+    Adoption adoption() {
+        return state().residence().getAdoption();
+    }
+
+    /// Proposes a step, and waits until this node has applied it.
+    ///
+    /// @throws RefusalException if the group refuses it
+    Residence apply(AdoptionStep.Builder step) throws InterruptedException {
+        Command command = route.command().setAdoptionStep(step.setId(id).setTerm(term)).build();
+        return (Residence)
+                Blocking.propose(group, command, Blocking.deadline(STEP_TIMEOUT)).response();
+    }
+
+    /// Cancels the attempt, and deletes a part of the copy. Returns whether more is left.
+    boolean cancelSome() throws InterruptedException {
+        try {
+            return apply(
+                            AdoptionStep.newBuilder()
+                                    .setCancel(AdoptionStep.Discard.getDefaultInstance()))
+                    .hasAdoption();
+        } catch (RefusalException e) {
+            if (e.refusal() == Refusal.STALE_STEP) {
+                return false;
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.lattice.server.adoption;
+
+import com.google.common.collect.Comparators;
+import io.lattice.proto.command.AdoptionStep;
+import io.lattice.proto.store.Adoption;
+import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.IntPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A leader's work on one adoption. It runs one [FollowSession] after another, until its thread is interrupted.
+final class AdoptionJob implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(AdoptionJob.class);
+
+    private static final Duration PAUSE_MIN = Duration.ofMillis(250);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
+
+    /// The pause while a limit is too low. The restart that raises the limit ends it.
+    private static final Duration LIMIT_PAUSE = Duration.ofMinutes(10);
+
+    private final AdoptedTenant tenant;
+    private final AdoptionResources resources;
+    private final IntPredicate overQuota;
+    private final SourceSnapshots snapshots;
+    private final AdoptionReporter reporter;
+    private Duration pause = PAUSE_MIN;
+    private String lastEndpoint = "";
+
+    AdoptionJob(AdoptedTenant tenant, AdoptionResources resources, IntPredicate overQuota) {
+        this.tenant = tenant;
+        this.resources = resources;
+        this.overQuota = overQuota;
+        this.snapshots = new SourceSnapshots(resources.scratch());
+        this.reporter = new AdoptionReporter(tenant);
+    }
+
+    @Override
+    public void run() {
+        Thread reporting = Thread.ofVirtual().name("lattice-adopt-report").start(reporter);
+        try {
+            while (!reporter.latest().getStopped()) {
+                attempt();
+            }
+            // The backup of a stopped copy must go on saying that it lacks etcd's changes.
+            reporting.join();
+        } catch (InterruptedException e) {
+            LOG.debug("this node no longer follows etcd", e);
+        } finally {
+            reporting.interrupt();
+        }
+    }
+
+    private void attempt() throws InterruptedException {
+        long began = System.nanoTime();
+        try {
+            follow();
+        } catch (IOException | RuntimeException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException(e.getMessage());
+            }
+            report(e);
+            boolean hasWorked = System.nanoTime() - began > PAUSE_MAX.toNanos();
+            pause = hasWorked ? PAUSE_MIN : Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
+            Thread.sleep(
+                    SourceException.remedyOf(e) == SourceException.Remedy.CONFIGURE
+                            ? LIMIT_PAUSE
+                            : pause);
+        }
+    }
+
+    private void follow() throws IOException, InterruptedException {
+        if (overQuota.test(tenant.keyspace())) {
+            throw SourceException.overQuota(tenant.name());
+        }
+        Adoption adoption = tenant.adoption();
+        try (SourceCluster source = new SourceCluster(resources.sources(), adoption.getSource())) {
+            SourceMember member = source.choose(adoption.getClusterId(), lastEndpoint);
+            lastEndpoint = member.endpoint();
+            discardPartialCopy();
+            CopyWriter writer = new CopyWriter(tenant, resources, overQuota);
+            new FollowSession(tenant, resources, source, member, writer, snapshots, reporter).run();
+        }
+    }
+
+    /// An interrupted first copy cannot be continued, because the next snapshot may be compacted differently.
+    private void discardPartialCopy() throws IOException, InterruptedException {
+        Residence residence = tenant.state().residence();
+        if (residence.getCopied() || residence.getImports() == 0) {
+            return;
+        }
+        do {
+            residence =
+                    tenant.apply(
+                            AdoptionStep.newBuilder()
+                                    .setRestart(AdoptionStep.Discard.getDefaultInstance()));
+        } while (residence.getDiscarding());
+        tenant.group().reclaim(tenant.keyspace());
+    }
+
+    private void report(Exception failure) {
+        LOG.debug("tenant {} does not follow etcd", tenant.name(), failure);
+        if (failure instanceof RefusalException refused
+                && refused.refusal() == Refusal.STALE_STEP) {
+            // The term or the adoption is over.
+            return;
+        }
+        boolean stopped = SourceException.remedyOf(failure) == SourceException.Remedy.NONE;
+        String text =
+                (stopped ? "" : "node " + resources.nodeId() + ": ")
+                        + SourceException.describe(failure);
+        if (!text.equals(reporter.latest().getFailure())) {
+            LOG.warn(
+                    "tenant {} {}: {}",
+                    tenant.name(),
+                    stopped ? "has stopped following etcd" : "tries again to follow etcd",
+                    text);
+        }
+        reporter.update(report -> report.setFailure(text).setStopped(stopped));
+    }
+}

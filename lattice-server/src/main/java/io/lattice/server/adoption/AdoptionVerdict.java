@@ -1,0 +1,122 @@
+package io.lattice.server.adoption;
+
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.store.Adoption;
+import io.lattice.proto.store.AdoptionReport;
+import io.lattice.proto.store.HashComparison;
+import io.lattice.proto.store.HashComparisonOrBuilder;
+import io.lattice.server.time.Durations;
+import io.lattice.server.time.Moments;
+import io.lattice.statemachine.keyspace.Keyspace;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.stream.Collectors;
+
+/// Judges an adoption by its replicated state, for the commands and the metrics alike.
+public final class AdoptionVerdict {
+
+    /// The largest lag of a verified copy, and the lag from which it is a problem.
+    private static final long VERIFIED_LAG_SECONDS = 10;
+
+    private static final long PROBLEM_LAG_SECONDS = 60;
+
+    /// How long a comparison may be overdue.
+    private static final long OVERDUE_SECONDS = 900;
+
+    private AdoptionVerdict() {}
+
+    /// Describes a tenant at present, without its size.
+    public static AdoptionStatus of(String tenant, Keyspace state) {
+        return at(tenant, state, Instant.now().getEpochSecond());
+    }
+
+    static AdoptionStatus at(String tenant, Keyspace state, long now) {
+        AdoptionStatus.Builder status =
+                AdoptionStatus.newBuilder().setTenant(tenant).setRevision(state.revision());
+        if (!state.isAdopting()) {
+            return status.build();
+        }
+        Adoption adoption = state.residence().getAdoption();
+        AdoptionReport report = adoption.getReport();
+        long lag = Math.max(0, now - currentSecond(adoption, report));
+        status.setAdoption(adoption).setLagSeconds(lag);
+        if (adoption.getCancelled()) {
+            return status.setState(AdoptionStatus.State.CANCELLING).build();
+        }
+        if (report.getStopped()) {
+            return status.setState(AdoptionStatus.State.STOPPED)
+                    .setProblem(report.getFailure())
+                    .build();
+        }
+        if (!state.isFollowing()) {
+            return status.setState(AdoptionStatus.State.COPYING)
+                    .setProblem(report.getFailure())
+                    .setWaitingFor("the first copy")
+                    .build();
+        }
+        String problem = problem(report, lag, now);
+        String awaited = problem.isEmpty() ? awaited(report, lag) : "";
+        return status.setState(AdoptionStatus.State.FOLLOWING)
+                .setProblem(problem)
+                .setWaitingFor(awaited)
+                .setVerified(problem.isEmpty() && awaited.isEmpty())
+                .build();
+    }
+
+    /// Returns the time from which the copy may lack changes.
+    static long currentSecond(Adoption adoption, AdoptionReport report) {
+        return report.getCurrentSecond() == 0
+                ? adoption.getStartedSecond()
+                : report.getCurrentSecond();
+    }
+
+    private static String problem(AdoptionReport report, long lag, long now) {
+        HashComparison comparison = report.getComparison();
+        if (comparison.getOwnHash() != comparison.getSourceHash()) {
+            return difference(comparison);
+        }
+        if (!report.getFailure().isEmpty()) {
+            return report.getFailure();
+        }
+        if (!report.getAlarm().isEmpty()) {
+            return "etcd has the alarm " + report.getAlarm();
+        }
+        if (lag > PROBLEM_LAG_SECONDS) {
+            return "the copy is %s behind etcd"
+                    .formatted(Durations.format(Duration.ofSeconds(lag)));
+        }
+        if (!report.getCheckFailure().isEmpty()) {
+            return "the comparison fails: " + report.getCheckFailure();
+        }
+        return report.hasComparison() && now > comparison.getNextSecond() + OVERDUE_SECONDS
+                ? "the hashes have not been compared since "
+                        + Moments.format(comparison.getSecond())
+                : "";
+    }
+
+    private static String awaited(AdoptionReport report, long lag) {
+        if (report.getCurrentSecond() == 0 || lag > VERIFIED_LAG_SECONDS) {
+            return "etcd's newest changes";
+        }
+        if (report.getUsersOutdated()) {
+            return "etcd's changed users";
+        }
+        return report.hasComparison() ? "" : "the first comparison of the hashes";
+    }
+
+    /// Describes a comparison whose hashes differ.
+    static String difference(HashComparisonOrBuilder comparison) {
+        String members =
+                comparison.getMembersList().stream()
+                        .map(member ->
+                                member.getEndpoint()
+                                        + " has "
+                                        + Integer.toUnsignedString(member.getHash()))
+                        .collect(Collectors.joining(", "));
+        return "the hashes differ at revision %d: the copy has %s, %s"
+                .formatted(
+                        comparison.getRevision(),
+                        Integer.toUnsignedString(comparison.getOwnHash()),
+                        members);
+    }
+}

@@ -1,0 +1,214 @@
+package io.lattice.server.adoption;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.lattice.proto.etcdserverpb.StatusResponse;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.history.Users;
+import io.lattice.proto.store.AdoptionReport;
+import io.lattice.statemachine.backup.SnapshotExport;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Follows one member of etcd until something fails. It checks that etcd still continues the copy, catches up, and then
+/// appends each change. One thread runs it once.
+final class FollowSession {
+    private static final Logger LOG = LoggerFactory.getLogger(FollowSession.class);
+
+    /// A copy that is further behind catches up from a snapshot. For each thousand revisions that etcd sends to a late
+    /// watcher, it reads all remaining ones, and delays its writes meanwhile.
+    private static final long REPLAYED_REVISIONS_MAX = 5_000;
+
+    /// A watch that has fallen this far behind is ended for the same reason.
+    private static final long UNSENT_REVISIONS_MAX = 50_000;
+
+    private static final Duration PROBE_PAUSE = Duration.ofSeconds(1);
+    private static final Duration LEASES_PAUSE = Duration.ofSeconds(5);
+    private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+    private static final Duration EVENT_WAIT = Duration.ofMillis(200);
+
+    /// Changes wait this long to share a log entry. No client waits for them.
+    private static final Duration BATCH_PAUSE = Duration.ofMillis(20);
+
+    private static final int PROBES_MAX = 3_600;
+
+    private final AdoptedTenant tenant;
+    private final AdoptionResources resources;
+    private final SourceMember member;
+    private final CopyWriter writer;
+    private final SourceSnapshots snapshots;
+    private final AdoptionReporter reporter;
+    private final LeaseFollower leases;
+    private final CopyVerifier verifier;
+
+    /// etcd's revisions at earlier times, which the copy has not reached yet.
+    private final ArrayDeque<Probe> probes = new ArrayDeque<>();
+
+    private long compactRevision;
+    private long probeNanos = System.nanoTime();
+    private long leasesNanos = probeNanos;
+
+    private record Probe(Instant time, long revision) {}
+
+    FollowSession(
+            AdoptedTenant tenant,
+            AdoptionResources resources,
+            SourceCluster source,
+            SourceMember member,
+            CopyWriter writer,
+            SourceSnapshots snapshots,
+            AdoptionReporter reporter) {
+        this.tenant = tenant;
+        this.resources = resources;
+        this.member = member;
+        this.writer = writer;
+        this.snapshots = snapshots;
+        this.reporter = reporter;
+        this.leases = new LeaseFollower(tenant, member, writer, resources);
+        this.verifier = new CopyVerifier(tenant, source, member, snapshots, reporter);
+        this.compactRevision = tenant.state().compactRevision();
+    }
+
+    /// Follows the member. It ends only by throwing.
+    void run() throws IOException, InterruptedException {
+        long revision = probe();
+        writer.requireUncompacted(compactRevision);
+        resources.requireRoomForLeases(tenant.keyspace(), member.leases().size());
+        boolean needsSnapshot =
+                !writer.isCopied() || revision - writer.revision() > REPLAYED_REVISIONS_MAX;
+        // The copy's last revision is read again if etcd still has it, so that the writer can
+        // compare it.
+        long from = needsSnapshot ? 0 : Math.max(writer.revision(), compactRevision + 1);
+        // The watch begins before the snapshot, so that no compaction can come between the two.
+        try (ChangeFeed feed = ChangeFeed.open(member, from, resources.scratch())) {
+            if (needsSnapshot) {
+                LOG.info("tenant {} copies a snapshot of {}", tenant.name(), member.endpoint());
+                reporter.update(AdoptionReport.Builder::clearFailure);
+                snapshots.fetch(member, this::load);
+            }
+            LOG.info(
+                    "tenant {} follows {} from revision {}",
+                    tenant.name(),
+                    member.endpoint(),
+                    writer.revision());
+            Thread verifying =
+                    Thread.ofPlatform().name("lattice-adopt-verify").daemon().start(verifier);
+            try {
+                while (true) {
+                    advance(feed);
+                }
+            } finally {
+                verifying.interrupt();
+                Uninterruptibles.joinUninterruptibly(verifying);
+            }
+        }
+    }
+
+    private void load(SnapshotExport snapshot) throws IOException {
+        writer.requireUncompacted(snapshot.compactRevision());
+        snapshot.all(record -> {
+            try {
+                writer.add(record);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IOException("the copy was interrupted", e);
+            }
+        });
+    }
+
+    private void advance(ChangeFeed feed) throws IOException, InterruptedException {
+        // After the watch has ended, the changes that it has delivered are still stored.
+        if (!feed.hasEnded()) {
+            poll(feed);
+        }
+        ChangeFeed.Batch batch = feed.take(EVENT_WAIT);
+        leases.addNamedBy(batch.changes());
+        for (KeyChange change : batch.changes()) {
+            writer.change(change);
+        }
+        if (batch.changes().isEmpty() ? writer.isAtBoundary() : batch.complete()) {
+            commit();
+        }
+        if (feed.receivedRevision() - writer.revision() < batch.changes().size()) {
+            Thread.sleep(BATCH_PAUSE);
+        }
+    }
+
+    private void commit() throws IOException, InterruptedException {
+        Users users = verifier.changedUsers();
+        if (users != null) {
+            writer.users(users);
+        }
+        writer.boundary(writer.revision(), Math.max(compactRevision, verifier.compactRevision()));
+        if (users != null) {
+            verifier.noteUsersCopied();
+        }
+        while (!probes.isEmpty() && probes.getFirst().revision() <= writer.revision()) {
+            long second = probes.remove().time().getEpochSecond();
+            reporter.update(report -> report.setCurrentSecond(second).clearFailure());
+        }
+    }
+
+    /// Asks for what makes no event, as far as that is due.
+    private void poll(ChangeFeed feed) throws IOException, InterruptedException {
+        if (System.nanoTime() - probeNanos >= 0) {
+            requireDelivery(feed, probe());
+        }
+        if (System.nanoTime() - leasesNanos >= 0 && writer.isAtBoundary()) {
+            leases.poll();
+            leasesNanos = System.nanoTime() + LEASES_PAUSE.toNanos();
+        }
+    }
+
+    /// Reads etcd's position, checks that it has not gone back, and returns its revision.
+    private long probe() throws IOException, InterruptedException {
+        Instant time = Instant.now();
+        long revision = member.revision();
+        // After the linearizable read, the member's index is at least the one that any member has
+        // reported before.
+        StatusResponse status = member.status();
+        long knownIndex = reporter.latest().getRaftIndex();
+        if (status.getHeader().getClusterId() != tenant.adoption().getClusterId()) {
+            throw new SourceException(member.endpoint() + " now belongs to another cluster");
+        }
+        if (writer.isCopied() && revision < writer.revision()) {
+            throw SourceException.restored(
+                    "found revision %d; allowed %d or more".formatted(revision, writer.revision()));
+        }
+        if (writer.isCopied() && status.getRaftIndex() < knownIndex) {
+            throw SourceException.restored(
+                    "found the Raft index %d; allowed %d or more"
+                            .formatted(status.getRaftIndex(), knownIndex));
+        }
+        reporter.update(report ->
+                report.setEndpoint(member.endpoint())
+                        .setVersion(SourceException.line(status.getVersion()))
+                        .setRevision(revision)
+                        .setRaftIndex(status.getRaftIndex())
+                        .setUsedBytes(status.getDbSizeInUse())
+                        .setAlarm(SourceCluster.alarms(status)));
+        compactRevision = member.compactRevision(compactRevision);
+        if (probes.size() < PROBES_MAX) {
+            probes.add(new Probe(time, revision));
+        }
+        probeNanos = System.nanoTime() + PROBE_PAUSE.toNanos();
+        return revision;
+    }
+
+    private void requireDelivery(ChangeFeed feed, long revision) throws SourceException {
+        long received = Math.max(feed.receivedRevision(), writer.completeRevision());
+        Probe oldest = probes.getFirst();
+        boolean silent =
+                oldest.revision() > received
+                        && feed.silence().compareTo(SILENCE_MAX) > 0
+                        && oldest.time().plus(SILENCE_MAX).isBefore(Instant.now());
+        if (silent || revision - received > UNSENT_REVISIONS_MAX) {
+            throw new SourceException(
+                    "%s is at revision %d, but its watch is only at %d"
+                            .formatted(member.endpoint(), revision, received));
+        }
+    }
+}

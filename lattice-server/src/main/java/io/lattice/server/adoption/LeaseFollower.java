@@ -1,0 +1,96 @@
+package io.lattice.server.adoption;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.statemachine.lease.LeaseReader;
+import io.lattice.statemachine.mvcc.ReadView;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+
+/// Keeps the copy's leases equal to etcd's. Grants and revocations make no events, so it polls. One thread uses it.
+final class LeaseFollower {
+
+    private static final int CALLS_IN_FLIGHT_MAX = 32;
+
+    /// The limit on the new leases whose TTL one poll asks for.
+    private static final int NEW_MAX = 1_000;
+
+    /// How many known leases each poll asks for in turn, because an ID may have been granted again with another TTL.
+    private static final int RECHECKED_MAX = 32;
+
+    private static final int ENDED_MAX = 20_000;
+
+    private final AdoptedTenant tenant;
+    private final SourceMember member;
+    private final CopyWriter writer;
+    private final AdoptionResources resources;
+    private final ArrayDeque<Long> unchecked = new ArrayDeque<>();
+
+    LeaseFollower(
+            AdoptedTenant tenant,
+            SourceMember member,
+            CopyWriter writer,
+            AdoptionResources resources) {
+        this.tenant = tenant;
+        this.member = member;
+        this.writer = writer;
+        this.resources = resources;
+    }
+
+    /// Adds the unknown leases that some changes name. A backup of those changes needs their TTLs.
+    void addNamedBy(List<KeyChange> changes) throws IOException, InterruptedException {
+        List<Long> named =
+                changes.stream().map(KeyChange::getLease).filter(id -> id != 0).distinct().toList();
+        copy(read(leases -> named.stream().filter(id -> leases.find(id) == null).toList()));
+    }
+
+    /// Compares the lists of leases, and passes the differences to the writer.
+    void poll() throws IOException, InterruptedException {
+        Set<Long> listed = member.leases();
+        resources.requireRoomForLeases(tenant.keyspace(), listed.size());
+        Set<Long> known = Set.copyOf(read(LeaseReader::ids));
+        writer.endLeases(Sets.difference(known, listed).stream().limit(ENDED_MAX).toList());
+        copy(Sets.difference(listed, known).stream().limit(NEW_MAX).toList());
+        if (unchecked.isEmpty()) {
+            unchecked.addAll(Sets.intersection(known, listed));
+        }
+        List<Long> rechecked = new ArrayList<>();
+        while (rechecked.size() < RECHECKED_MAX && !unchecked.isEmpty()) {
+            rechecked.add(unchecked.remove());
+        }
+        copy(rechecked);
+    }
+
+    private void copy(List<Long> ids) throws IOException, InterruptedException {
+        for (List<Long> some : Lists.partition(ids, CALLS_IN_FLIGHT_MAX)) {
+            Map<Long, Long> ttls = Blocking.askAll(some, member::grantedTtl);
+            for (long id : some) {
+                // A call that has failed is made again, and then throws its cause.
+                long ttl = ttls.computeIfAbsent(id, member::grantedTtl);
+                if (ttl > 0 && ttl != copiedTtl(id)) {
+                    writer.lease(id, ttl);
+                }
+            }
+        }
+    }
+
+    private long copiedTtl(long id) {
+        return read(leases -> {
+            LeaseReader.Status found = leases.find(id);
+            return found == null ? 0 : found.grantedSeconds();
+        });
+    }
+
+    private <T> T read(Function<LeaseReader, T> reading) {
+        try (ReadView view = tenant.group().store().view()) {
+            return reading.apply(new LeaseReader(view, tenant.keyspace()));
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.lattice.server.adoption;
+
+import com.google.common.base.Ascii;
+import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.audit.VisibleText;
+import io.lattice.server.backup.objects.FileFailures;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.util.Objects;
+
+/// Says why a source cannot be followed, and whether trying again can help.
+final class SourceException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    /// The limit on a text that etcd has contributed to.
+    private static final int TEXT_CHARS_MAX = 600;
+
+    /// What ends a failure.
+    enum Remedy {
+        /// The cause may pass by itself.
+        RETRY,
+        /// A limit of Lattice must be raised. Until then, each attempt would burden etcd in vain.
+        CONFIGURE,
+        /// etcd's history no longer continues the copy.
+        NONE
+    }
+
+    private final Remedy remedy;
+
+    SourceException(String message) {
+        this(Remedy.RETRY, message);
+    }
+
+    SourceException(Remedy remedy, String message) {
+        super(message);
+        this.remedy = remedy;
+    }
+
+    static SourceException restored(String evidence) {
+        return new SourceException(Remedy.NONE, "etcd was restored or has lost data: " + evidence);
+    }
+
+    static SourceException overQuota(String tenant) {
+        return new SourceException(
+                "the copy exceeds the quota of tenant %s; following continues once that is raised"
+                        .formatted(tenant));
+    }
+
+    static Remedy remedyOf(Exception failure) {
+        return failure instanceof SourceException known ? known.remedy : Remedy.RETRY;
+    }
+
+    /// Returns a failure as one bounded line.
+    static String describe(Exception failure) {
+        return line(
+                switch (failure) {
+                    case StatusRuntimeException e -> String.valueOf(e.getStatus().getDescription());
+                    case FileSystemException e -> e.getFile() + ": " + FileFailures.reason(e);
+                    default ->
+                            Objects.requireNonNullElseGet(failure.getMessage(), failure::toString);
+                });
+    }
+
+    static String line(String text) {
+        return VisibleText.line(Ascii.truncate(text, TEXT_CHARS_MAX, "..."));
+    }
+}

@@ -1,0 +1,345 @@
+package io.lattice.server.adoption;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.lattice.cp.client.CallFailures;
+import io.lattice.cp.client.Channels;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.DescribeHistoryRequest;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthRoleListRequest;
+import io.lattice.proto.etcdserverpb.AuthStatusRequest;
+import io.lattice.proto.etcdserverpb.AuthStatusResponse;
+import io.lattice.proto.etcdserverpb.AuthenticateRequest;
+import io.lattice.proto.etcdserverpb.HashKVRequest;
+import io.lattice.proto.etcdserverpb.HashKVResponse;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.LeaseLeasesRequest;
+import io.lattice.proto.etcdserverpb.LeaseStatus;
+import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.SnapshotRequest;
+import io.lattice.proto.etcdserverpb.SnapshotResponse;
+import io.lattice.proto.etcdserverpb.StatusRequest;
+import io.lattice.proto.etcdserverpb.StatusResponse;
+import io.lattice.proto.etcdserverpb.WatchCreateRequest;
+import io.lattice.proto.etcdserverpb.WatchGrpc;
+import io.lattice.proto.etcdserverpb.WatchRequest;
+import io.lattice.proto.etcdserverpb.WatchResponse;
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.txn.Refusal;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The connection to one member of a followed etcd. It offers no call that changes keys, leases, users or alarms.
+/// A failed call throws a [StatusRuntimeException] that names the endpoint. Thread-safe.
+final class SourceMember implements AutoCloseable {
+
+    static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(2);
+    private static final int RESPONSE_BYTES_MAX = 2 * LatticeConfig.REQUEST_BYTES_MAX;
+    private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
+    private static final Metadata.Key<String> TOKEN =
+            Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final URI endpoint;
+    private final ManagedChannel connection;
+    private final @Nullable AuthenticateRequest login;
+
+    /// The connection with the current token.
+    private volatile Channel channel;
+
+    SourceMember(URI endpoint, @Nullable SslContext tls, @Nullable AuthenticateRequest login) {
+        this.endpoint = endpoint;
+        this.login = login;
+        this.connection =
+                Channels.builder(endpoint, tls).maxInboundMessageSize(RESPONSE_BYTES_MAX).build();
+        this.channel = connection;
+    }
+
+    String endpoint() {
+        return endpoint.toString();
+    }
+
+    /// Gets a token, if there is a password and etcd has authentication enabled.
+    void logIn() {
+        if (login == null) {
+            return;
+        }
+        try {
+            Metadata headers = new Metadata();
+            headers.put(
+                    TOKEN,
+                    ClientCalls.blockingUnaryCall(
+                                    connection,
+                                    AuthGrpc.getAuthenticateMethod(),
+                                    within(CALL_TIMEOUT),
+                                    login)
+                            .getToken());
+            channel =
+                    ClientInterceptors.intercept(
+                            connection, MetadataUtils.newAttachHeadersInterceptor(headers));
+        } catch (StatusRuntimeException e) {
+            if (!is(e, Refusal.AUTH_NOT_ENABLED)) {
+                throw named(e);
+            }
+            channel = connection;
+        }
+    }
+
+    /// Returns whether the server knows one of Lattice's own calls.
+    boolean isLattice() {
+        try {
+            var _ =
+                    call(
+                            AdminGrpc.getDescribeHistoryMethod(),
+                            DescribeHistoryRequest.getDefaultInstance());
+            return true;
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    StatusResponse status() {
+        return call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    }
+
+    /// Fails unless the caller has the role root, or authentication is disabled.
+    void requireRoot() {
+        var _ = call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
+    }
+
+    AuthStatusResponse authStatus() {
+        return call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+    }
+
+    /// Returns the cluster's current revision, linearizably.
+    long revision() {
+        return call(KVGrpc.getRangeMethod(), probe().build()).getHeader().getRevision();
+    }
+
+    /// Returns the compact revision if it is above a known one, and otherwise that one. Only a refused watch names
+    /// it. A read finds out first whether the watch will be refused, because it would otherwise replay the history.
+    long compactRevision(long known) throws InterruptedException {
+        long oldest = Math.max(Revision.EMPTY, known);
+        try {
+            var _ =
+                    call(
+                            KVGrpc.getRangeMethod(),
+                            probe().setRevision(oldest).setSerializable(true).build());
+            return known;
+        } catch (StatusRuntimeException e) {
+            if (!is(e, Refusal.COMPACTED)) {
+                throw e;
+            }
+        }
+        try (Watch watch =
+                new Watch(
+                        WatchCreateRequest.newBuilder().setStartRevision(oldest),
+                        within(CALL_TIMEOUT))) {
+            return Math.max(known, watch.next().getCompactRevision());
+        }
+    }
+
+    private static RangeRequest.Builder probe() {
+        return RangeRequest.newBuilder().setKey(LOWEST_KEY).setCountOnly(true);
+    }
+
+    Set<Long> leases() {
+        return call(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
+                .getLeasesList()
+                .stream()
+                .map(LeaseStatus::getID)
+                .collect(Collectors.toSet());
+    }
+
+    /// Returns the TTL with which a lease was granted, or 0 if it has ended.
+    long grantedTtl(long lease) {
+        return call(
+                        LeaseGrpc.getLeaseTimeToLiveMethod(),
+                        LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
+                .getGrantedTTL();
+    }
+
+    /// Hashes the history up to a revision, or up to the newest one if that is 0.
+    HashKVResponse hash(long revision) {
+        return call(
+                MaintenanceGrpc.getHashKVMethod(),
+                HashKVRequest.newBuilder().setRevision(revision).build(),
+                HASH_TIMEOUT);
+    }
+
+    void snapshot(OutputStream out) throws IOException, InterruptedException {
+        BlockingClientCall<?, SnapshotResponse> call =
+                ClientCalls.blockingV2ServerStreamingCall(
+                        channel,
+                        MaintenanceGrpc.getSnapshotMethod(),
+                        within(SNAPSHOT_TIMEOUT),
+                        SnapshotRequest.getDefaultInstance());
+        try {
+            for (SnapshotResponse part = call.read(); part != null; part = call.read()) {
+                part.getBlob().writeTo(out);
+            }
+        } catch (StatusException e) {
+            throw named(e);
+        } finally {
+            call.cancel("the snapshot is no longer read", null);
+        }
+    }
+
+    /// Watches all keys, and returns once etcd has created the watch.
+    ///
+    /// @param from the first revision, or 0 for the next one
+    Watch watch(long from) throws InterruptedException {
+        return new Watch(
+                WatchCreateRequest.newBuilder()
+                        .setRangeEnd(LOWEST_KEY)
+                        .setStartRevision(from)
+                        .setFragment(true),
+                CallOptions.DEFAULT);
+    }
+
+    /// One watch on a stream of its own. One thread reads it, and any thread may close it.
+    final class Watch implements AutoCloseable {
+        private final BlockingClientCall<WatchRequest, WatchResponse> call;
+
+        private Watch(WatchCreateRequest.Builder create, CallOptions options)
+                throws InterruptedException {
+            call =
+                    ClientCalls.blockingBidiStreamingCall(
+                            channel, WatchGrpc.getWatchMethod(), options);
+            try {
+                var _ =
+                        call.write(
+                                WatchRequest.newBuilder()
+                                        .setCreateRequest(create.setKey(LOWEST_KEY))
+                                        .build(),
+                                CALL_TIMEOUT.toSeconds(),
+                                TimeUnit.SECONDS);
+                var _ = checked(call.read(CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+            } catch (StatusException e) {
+                throw named(e);
+            } catch (TimeoutException e) {
+                close();
+                throw named(Status.DEADLINE_EXCEEDED.withCause(e).asException());
+            }
+        }
+
+        /// Waits for the next response, which may name a compaction that has ended the watch.
+        WatchResponse next() throws InterruptedException {
+            try {
+                return checked(call.read());
+            } catch (StatusException e) {
+                throw named(e);
+            }
+        }
+
+        private WatchResponse checked(@Nullable WatchResponse response) throws StatusException {
+            if (response == null
+                    || (response.getCanceled() && response.getCompactRevision() == 0)) {
+                close();
+                throw Status.ABORTED
+                        .withDescription(
+                                "the watch has ended"
+                                        + (response == null
+                                                ? ""
+                                                : ": " + response.getCancelReason()))
+                        .asException();
+            }
+            return response;
+        }
+
+        @Override
+        public void close() {
+            call.cancel("the watch is no longer read", null);
+        }
+    }
+
+    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
+        return call(method, request, CALL_TIMEOUT);
+    }
+
+    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        for (boolean mayLogIn = login != null; ; mayLogIn = false) {
+            try {
+                return ClientCalls.blockingUnaryCall(channel, method, within(timeout), request);
+            } catch (StatusRuntimeException e) {
+                if (!mayLogIn || !needsLogin(e)) {
+                    throw named(e);
+                }
+                logIn();
+            }
+        }
+    }
+
+    private static boolean needsLogin(StatusRuntimeException failure) {
+        return is(failure, Refusal.INVALID_TOKEN)
+                || is(failure, Refusal.OLD_AUTH_REVISION)
+                || is(failure, Refusal.USER_EMPTY);
+    }
+
+    private static boolean is(StatusRuntimeException failure, Refusal refusal) {
+        return String.valueOf(failure.getStatus().getDescription()).contains(refusal.text());
+    }
+
+    private static CallOptions within(Duration timeout) {
+        return CallOptions.DEFAULT.withDeadline(Blocking.deadline(timeout));
+    }
+
+    private StatusRuntimeException named(Exception failure) {
+        Status status = Status.fromThrowable(failure);
+        String reason =
+                switch (status.getCode()) {
+                    case DEADLINE_EXCEEDED -> "no response in time";
+                    case UNIMPLEMENTED ->
+                            "found a server without all of etcd's calls, such as kine; allowed etcd 3.5 or later";
+                    default -> CallFailures.reason(status);
+                };
+        boolean denied =
+                Stream.of(Refusal.PERMISSION_DENIED, Refusal.USER_EMPTY, Refusal.USER_NOT_FOUND)
+                        .map(Refusal::text)
+                        .anyMatch(reason::equals);
+        return status.withDescription(
+                        endpoint
+                                + ": "
+                                + reason
+                                + (denied
+                                        ? "; allowed a login or a certificate with the role root"
+                                        : ""))
+                .asRuntimeException();
+    }
+
+    @Override
+    public void close() {
+        connection.shutdownNow();
+    }
+}

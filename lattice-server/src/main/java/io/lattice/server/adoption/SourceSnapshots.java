@@ -1,0 +1,59 @@
+package io.lattice.server.adoption;
+
+import io.lattice.statemachine.backup.SnapshotExport;
+import io.lattice.statemachine.backup.SnapshotFile;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/// Fetches etcd's snapshots, and limits the share of its time that etcd spends on them. One thread at a time uses it.
+final class SourceSnapshots {
+
+    private static final Duration PAUSE_MIN = Duration.ofSeconds(5);
+
+    /// The pause after a snapshot, as a multiple of the time that it took.
+    private static final int PAUSE_FACTOR = 10;
+
+    private final ScratchFiles scratch;
+    private volatile long nextNanos = System.nanoTime();
+
+    /// Reads a verified snapshot.
+    interface Reader {
+        void read(SnapshotExport snapshot) throws IOException;
+    }
+
+    SourceSnapshots(ScratchFiles scratch) {
+        this.scratch = scratch;
+    }
+
+    /// Waits for the end of the pause, fetches a snapshot into a temporary file, and passes it to a reader.
+    void fetch(SourceMember member, Reader reader) throws IOException, InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(nextNanos - System.nanoTime());
+        scratch.requireFreeBytes(member.status().getDbSize());
+        Path path = scratch.create();
+        try {
+            download(member, path);
+            try (SnapshotFile file = SnapshotFile.open(path)) {
+                var _ = file.digest(true);
+                reader.read(new SnapshotExport(file));
+            }
+        } finally {
+            Files.deleteIfExists(path);
+        }
+    }
+
+    private void download(SourceMember member, Path path) throws IOException, InterruptedException {
+        // This renews an expired token, which a stream cannot do.
+        var _ = member.revision();
+        long began = System.nanoTime();
+        try (OutputStream out = Files.newOutputStream(path)) {
+            member.snapshot(out);
+        } finally {
+            long now = System.nanoTime();
+            nextNanos = now + Math.max(PAUSE_MIN.toNanos(), PAUSE_FACTOR * (now - began));
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.lattice.statemachine.backup;
+
+import io.lattice.proto.history.HistoryRecord;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.history.LeaseTtl;
+import io.lattice.proto.history.Users;
+import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.mvcc.PortableChanges;
+import io.lattice.statemachine.transfer.HistoryExport;
+import io.lattice.statemachine.transfer.HistorySink;
+import io.lattice.statemachine.transfer.UserRecords;
+import java.io.IOException;
+
+/// Reads a snapshot in etcd's format as the records of an import, without building a store. The import validates them.
+public record SnapshotExport(SnapshotFile file) {
+
+    /// Passes the leases, the changes, the users and the boundary, in this order.
+    public void all(HistorySink sink) throws IOException {
+        file.database()
+                .read(
+                        EtcdSchema.LEASE,
+                        (_, value) -> {
+                            EtcdSchema.Lease lease = EtcdSchema.lease(value);
+                            sink.accept(
+                                    HistoryRecord.newBuilder()
+                                            .setLease(
+                                                    LeaseTtl.newBuilder()
+                                                            .setId(lease.id())
+                                                            .setTtl(lease.ttlSeconds()))
+                                            .build());
+                        });
+        long compacted = compactRevision();
+        long[] revision = {Math.max(Revision.EMPTY, compacted)};
+        file.database()
+                .read(
+                        EtcdSchema.KEY,
+                        (key, value) -> {
+                            Revision at = EtcdSchema.revision(key);
+                            revision[0] = Math.max(revision[0], at.main());
+                            // An empty record only marks that the revision existed.
+                            if (value.length > 0) {
+                                KeyChange change =
+                                        PortableChanges.of(
+                                                at,
+                                                EtcdSchema.record(key, value),
+                                                EtcdSchema.isDeletion(key));
+                                sink.accept(HistoryRecord.newBuilder().setChange(change).build());
+                            }
+                        });
+        sink.accept(HistoryRecord.newBuilder().setUsers(users()).build());
+        sink.accept(HistoryExport.boundary(revision[0], compacted));
+    }
+
+    /// Returns the revision up to which changes may be missing.
+    public long compactRevision() throws IOException {
+        return file.meta().compactRevision();
+    }
+
+    /// Returns the users with their password hashes, and the roles.
+    public Users users() throws IOException {
+        return UserRecords.record(KeyspaceRestore.users(file.database()));
+    }
+}

@@ -1,0 +1,162 @@
+package io.lattice.statemachine.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.lattice.proto.command.AdoptionStep;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.command.LeaseTick;
+import io.lattice.proto.history.HistoryRecord;
+import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.history.LeaseTtl;
+import io.lattice.proto.store.Adoption;
+import io.lattice.proto.store.AdoptionReport;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.SweepLimits;
+import io.lattice.statemachine.transfer.HistoryExport;
+import io.lattice.statemachine.txn.Outcome;
+import io.lattice.statemachine.txn.Refusal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Only the present leader continues an adoption, and a cancelled one leaves an unused keyspace.
+class AdoptionStepsTest {
+    private static final int KEYSPACE = StoreDriver.KEYSPACE;
+    private static final Outcome STALE = new Outcome.Refused(Refusal.STALE_STEP);
+    private static final AdoptionStep.Discard DISCARD = AdoptionStep.Discard.getDefaultInstance();
+
+    @TempDir Path root;
+
+    private StoreDriver driver;
+
+    @BeforeEach
+    void copyThreeKeysWithALease() {
+        driver = StoreDriver.create(root.resolve("store"), new SweepLimits(2, 1));
+        apply(step().setBegin(Adoption.newBuilder().setId(7).setSource("prod")));
+        driver.setSecond(100);
+        apply(append(change(2), change(3), change(4), HistoryExport.boundary(4, -1)));
+    }
+
+    @AfterEach
+    void close() {
+        driver.close();
+    }
+
+    private Keyspace state() {
+        return driver.store().keyspaces().get(KEYSPACE);
+    }
+
+    private static AdoptionStep.Builder step() {
+        return AdoptionStep.newBuilder().setId(7).setTerm(1);
+    }
+
+    private Outcome apply(AdoptionStep.Builder step) {
+        return driver.apply(
+                Command.newBuilder().setKeyspace(KEYSPACE).setAdoptionStep(step).build());
+    }
+
+    private AdoptionStep.Builder append(HistoryRecord... records) {
+        AdoptionStep.Builder step = step();
+        step.getAppendBuilder()
+                .getPartBuilder()
+                .setImports(state().residence().getImports())
+                .addAllRecords(List.of(records));
+        return step;
+    }
+
+    private static HistoryRecord change(long revision) {
+        return HistoryRecord.newBuilder()
+                .setChange(
+                        KeyChange.newBuilder()
+                                .setRevision(revision)
+                                .setKey(ByteString.copyFromUtf8("k" + revision))
+                                .setCreateRevision(revision)
+                                .setVersion(1)
+                                .setLease(1)
+                                .setLeaseTtl(5))
+                .build();
+    }
+
+    @Test
+    void stepsOfAnotherTermOrAttemptAreRefused() {
+        assertThat(
+                        List.of(
+                                apply(append(change(5)).setTerm(2)),
+                                apply(append(change(5)).setId(8)),
+                                apply(step().setId(8).setCancel(DISCARD)),
+                                apply(step().setRestart(DISCARD))))
+                .containsOnly(STALE);
+        assertThat(state().revision()).isEqualTo(4);
+    }
+
+    @Test
+    void aStoppedCopyIsNeverContinued() {
+        apply(step().setReport(AdoptionReport.newBuilder().setStopped(true)));
+
+        assertThat(
+                        List.of(
+                                apply(append(change(5))),
+                                apply(step().setReport(AdoptionReport.getDefaultInstance()))))
+                .containsOnly(STALE);
+    }
+
+    @Test
+    void laterChangesGetATimeAndAreUnreadableUntilTheirRevisionIsWhole() {
+        assertThat(state().markedSecond()).isZero();
+
+        apply(append(change(5)));
+
+        assertThat(state().markedSecond()).isEqualTo(100);
+        assertThatThrownBy(() -> driver.read(query -> query.hashKv(KEYSPACE, 0)))
+                .hasMessageContaining("not complete");
+    }
+
+    @Test
+    void aLeaseEndsOnlyWhenItIsReportedAndHasNoKeys() {
+        HistoryRecord boundary = HistoryExport.boundary(4, -1);
+        apply(
+                append(
+                        HistoryRecord.newBuilder()
+                                .setLease(LeaseTtl.newBuilder().setId(2).setTtl(5))
+                                .build(),
+                        boundary));
+        driver.apply(
+                Command.newBuilder()
+                        .setLeaseTick(
+                                LeaseTick.newBuilder()
+                                        .setTerm(1)
+                                        .setNumber(1)
+                                        .setElapsedMs(86_400_000)
+                                        .setRevokeMax(9))
+                        .build());
+        assertThat(driver.store().leaseCount(KEYSPACE)).isEqualTo(2);
+
+        AdoptionStep.Builder ending = append(boundary);
+        ending.getAppendBuilder().addAllEndedLeases(List.of(1L, 2L, 3L));
+        apply(ending);
+
+        assertThat(driver.store().leaseCount(KEYSPACE)).isEqualTo(1);
+        assertThat(state().revision()).isEqualTo(4);
+    }
+
+    @Test
+    void cancellingSurvivesACrashAtEachStep() throws IOException {
+        while (state().isAdopting()) {
+            assertThat(apply(step().setCancel(DISCARD))).isInstanceOf(Outcome.Applied.class);
+            driver.crash();
+            assertThat(apply(append(change(5)))).isEqualTo(STALE);
+        }
+
+        assertThat(state()).matches(Keyspace::isUnused).matches(Keyspace::isServing);
+        assertThat(driver.store().leaseCount(KEYSPACE)).isZero();
+        try (StoreDriver replica = driver.replica(root.resolve("replica"))) {
+            assertThat(StoredBytes.of(replica.store())).isEqualTo(StoredBytes.of(driver.store()));
+        }
+    }
+}
