@@ -35,7 +35,8 @@ import picocli.CommandLine.TypeConversionException;
         })
 final class LatticeCommand extends ParentCommand {
     /// These run until they are stopped or print a text of their own kind, so they have no result for JSON.
-    static final Set<String> WITHOUT_RESULT = Set.of("start", "console", "completion", "help");
+    private static final Set<String> WITHOUT_RESULT =
+            Set.of("start", "console", "completion", "help");
 
     /// Runs a command, and returns the exit code.
     static int execute(
@@ -96,10 +97,14 @@ final class LatticeCommand extends ParentCommand {
 
     private static void addOutputFormats(CommandLine command) {
         command.getSubcommands().values().forEach(LatticeCommand::addOutputFormats);
-        if (command.getSubcommands().isEmpty()
-                && !WITHOUT_RESULT.contains(command.getCommandName())) {
+        if (command.getSubcommands().isEmpty() && hasResult(command)) {
             OutputFormat.addTo(command);
         }
+    }
+
+    static boolean hasResult(CommandLine command) {
+        return command.getParent().getParent() != null
+                || !WITHOUT_RESULT.contains(command.getCommandName());
     }
 
     private static Optional<Subcommand> named(List<Subcommand> commands, String name) {

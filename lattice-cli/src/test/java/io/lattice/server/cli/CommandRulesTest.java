@@ -88,8 +88,7 @@ final class CommandRulesTest {
     @MethodSource("commands")
     void theOptionsAreEtcdctlsAndMayStandBeforeTheCommand(CommandSpec command) {
         Set<String> options = command.optionsMap().keySet();
-        String before =
-                LatticeCommand.WITHOUT_RESULT.contains(command.name()) ? "" : "-w json --json";
+        String before = LatticeCommand.hasResult(command.commandLine()) ? "-w json --json" : "";
         if (options.contains("--endpoints") || options.contains("--from-cacert")) {
             before += " --command-timeout 5s --dial-timeout=2s";
             assertThat(options).containsAll(TIMEOUTS);

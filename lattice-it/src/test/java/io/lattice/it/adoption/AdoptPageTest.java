@@ -60,6 +60,8 @@ class AdoptPageTest {
 
         shell(trial, next("adopt start"));
         trial.await("the copy is verified", AdoptionStatus::getVerified);
+        assertThat(trial.run("adopt", "start", "prod", "--json").orThrow().out())
+                .contains("\"FOLLOWING\"");
         assertThat(shell(trial, next("adopt status"))).contains("equal at revision 2", "verified");
         trial.awaitSaved(_ -> true);
         etcd.client(0).grantWithKeys(7, 3_600, "leased", 1);
