@@ -13,8 +13,10 @@ import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.store.HashComparison;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -23,7 +25,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.function.UnaryOperator;
@@ -32,6 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A source that cannot be followed is named, and the copy never mixes two histories.
 @Tag("faults")
@@ -151,11 +157,13 @@ class AdoptionFaultsTest {
         trial.awaitEqual();
     }
 
-    @Test
-    void aValueThatChangedOnEtcdsDiskIsFound() throws IOException {
-        Trial trial = prepareTenant("damaged", "");
+    @ParameterizedTest
+    @ValueSource(ints = {10, 1 << 20})
+    void aValueThatChangedOnEtcdsDiskIsFound(int otherBytes) throws IOException {
+        Trial trial = prepareTenant("damaged-" + otherBytes, "");
         trial.etcdctl("put", "k", "right-value");
-        write(trial, 2, 10);
+        write(trial, 34, otherBytes);
+        trial.etcdctl("compact", "--physical", "30");
         trial.start("prod");
         trial.awaitEqual();
 
@@ -168,7 +176,7 @@ class AdoptionFaultsTest {
                 StandardCharsets.ISO_8859_1);
         trial.etcd().startNode(0);
 
-        trial.awaitProblem("the hashes differ at revision 4");
+        trial.awaitProblem("the hashes differ at revision 36");
         assertThat(trial.run("adopt", "status").exit()).isEqualTo(1);
         List<String> status = new ArrayList<>(Tools.lattice());
         status.addAll(List.of("status", "--endpoints=" + trial.lattice().endpoints()));
@@ -232,5 +240,30 @@ class AdoptionFaultsTest {
                                         "--into=default")
                                 .err())
                 .contains("the copy was behind the etcd");
+    }
+
+    @Test
+    void aLargeEtcdIsComparedBySnapshotsWhileItKeepsCompacting() {
+        Trial trial = prepareTenant("compacting", "");
+        write(trial, 400, 100_000);
+        trial.start("prod");
+        trial.awaitEqual();
+        Set<Long> compared = new HashSet<>();
+
+        trial.await(
+                "two more comparisons were made",
+                status -> {
+                    HashComparison last = status.getAdoption().getReport().getComparison();
+                    assertThat(last.getOwnHash()).isEqualTo(last.getSourceHash());
+                    var kv = trial.etcd().client(0).kv(30);
+                    var _ = kv.put(Trial.put("key1", 10).build());
+                    var _ =
+                            kv.compact(
+                                    CompactionRequest.newBuilder()
+                                            .setRevision(status.getRevision())
+                                            .build());
+                    compared.add(last.getRevision());
+                    return compared.size() > 2;
+                });
     }
 }

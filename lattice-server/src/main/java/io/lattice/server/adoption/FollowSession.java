@@ -42,6 +42,7 @@ final class FollowSession {
     private final SourceSnapshots snapshots;
     private final AdoptionReporter reporter;
     private final LeaseFollower leases;
+    private final HashComparer hashes;
     private final CopyVerifier verifier;
 
     /// etcd's revisions at earlier times, which the copy has not reached yet.
@@ -68,7 +69,8 @@ final class FollowSession {
         this.snapshots = snapshots;
         this.reporter = reporter;
         this.leases = new LeaseFollower(tenant, member, writer, resources);
-        this.verifier = new CopyVerifier(tenant, source, member, snapshots, reporter);
+        this.hashes = new HashComparer(tenant, source, member, snapshots, reporter);
+        this.verifier = new CopyVerifier(tenant, source, member, snapshots, reporter, hashes);
         this.compactRevision = tenant.state().compactRevision();
     }
 
@@ -107,7 +109,7 @@ final class FollowSession {
         }
     }
 
-    private void load(SnapshotExport snapshot) throws IOException {
+    private void load(SnapshotExport snapshot) throws IOException, InterruptedException {
         writer.requireUncompacted(snapshot.compactRevision());
         snapshot.all(record -> {
             try {
@@ -117,6 +119,7 @@ final class FollowSession {
                 throw new IOException("the copy was interrupted", e);
             }
         });
+        hashes.offer(snapshot);
     }
 
     private void advance(ChangeFeed feed) throws IOException, InterruptedException {
@@ -142,7 +145,7 @@ final class FollowSession {
         if (users != null) {
             writer.users(users);
         }
-        writer.boundary(writer.revision(), Math.max(compactRevision, verifier.compactRevision()));
+        writer.boundary(writer.revision(), hashes.compactionDue(compactRevision));
         if (users != null) {
             verifier.noteUsersCopied();
         }

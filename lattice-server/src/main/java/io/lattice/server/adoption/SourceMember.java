@@ -61,7 +61,7 @@ final class SourceMember implements AutoCloseable {
 
     static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration HASH_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(2);
     private static final int RESPONSE_BYTES_MAX = 2 * LatticeConfig.REQUEST_BYTES_MAX;
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});

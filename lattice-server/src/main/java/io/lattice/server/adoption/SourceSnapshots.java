@@ -22,11 +22,15 @@ final class SourceSnapshots {
 
     /// Reads a verified snapshot.
     interface Reader {
-        void read(SnapshotExport snapshot) throws IOException;
+        void read(SnapshotExport snapshot) throws IOException, InterruptedException;
     }
 
     SourceSnapshots(ScratchFiles scratch) {
         this.scratch = scratch;
+    }
+
+    boolean isRested() {
+        return System.nanoTime() - nextNanos >= 0;
     }
 
     /// Waits for the end of the pause, fetches a snapshot into a temporary file, and passes it to a reader.

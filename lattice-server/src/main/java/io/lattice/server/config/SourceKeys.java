@@ -48,7 +48,7 @@ final class SourceKeys {
                 ConfigKey.withDefault(
                         prefix + "compare_interval",
                         BackupKeys.duration(Duration.ofDays(1)),
-                        Duration.ofMinutes(5));
+                        Duration.ofMinutes(15));
     }
 
     /// Returns the name of the source that an environment variable is about, or null.

@@ -29,8 +29,14 @@ public record SnapshotExport(SnapshotFile file) {
                                                             .setTtl(lease.ttlSeconds()))
                                             .build());
                         });
-        long compacted = compactRevision();
-        long[] revision = {Math.max(Revision.EMPTY, compacted)};
+        long revision = changes(sink);
+        sink.accept(HistoryRecord.newBuilder().setUsers(users()).build());
+        sink.accept(HistoryExport.boundary(revision, compactRevision()));
+    }
+
+    /// Passes only the changes, and returns the snapshot's revision.
+    public long changes(HistorySink sink) throws IOException {
+        long[] revision = {Math.max(Revision.EMPTY, compactRevision())};
         file.database()
                 .read(
                         EtcdSchema.KEY,
@@ -47,8 +53,12 @@ public record SnapshotExport(SnapshotFile file) {
                                 sink.accept(HistoryRecord.newBuilder().setChange(change).build());
                             }
                         });
-        sink.accept(HistoryRecord.newBuilder().setUsers(users()).build());
-        sink.accept(HistoryExport.boundary(revision[0], compacted));
+        return revision[0];
+    }
+
+    /// Returns whether etcd had removed all compacted records.
+    public boolean isSettled() throws IOException {
+        return file.meta().finished() == compactRevision();
     }
 
     /// Returns the revision up to which changes may be missing.

@@ -61,7 +61,7 @@ public final class PortableChanges {
     }
 
     /// Returns the record that a change writes, or [RecordCodec#TOMBSTONE] for a deletion.
-    static byte[] record(KeyChange change) {
+    public static byte[] record(KeyChange change) {
         return change.getDeleted()
                 ? RecordCodec.TOMBSTONE
                 : RecordCodec.encode(

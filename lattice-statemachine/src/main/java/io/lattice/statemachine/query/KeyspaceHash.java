@@ -1,10 +1,12 @@
 package io.lattice.statemachine.query;
 
 import io.lattice.proto.etcdserverpb.HashKVResponse;
+import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
+import io.lattice.statemachine.mvcc.PortableChanges;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.RecordCodec;
 import io.lattice.statemachine.storage.KeyCodec;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// If no key is live at the hashed revision, the records that were live at the compact revision are
 /// included instead, because a finished compaction leaves those in etcd. A tombstone exactly at the
 /// compact revision is never included.
-final class KeyspaceHash {
+public final class KeyspaceHash {
     private static final int KEY_BYTES = 17;
     private static final int SUB_AT = 9;
     private static final byte[] SEED = "key".getBytes(StandardCharsets.UTF_8);
@@ -44,6 +46,37 @@ final class KeyspaceHash {
         this.stopped = stopped;
         this.compactRevision = reader.compactRevision();
         this.liveAt = anyKeyLives(reader, revision) ? revision : compactRevision;
+        crc.update(SEED);
+    }
+
+    /// Begins the hash of the original from which a keyspace was copied, at the same compact revision. The copy says which
+    /// records are superseded, so no index of the original is needed. The result is the copy's hash only if both are equal.
+    public static KeyspaceHash ofOriginal(
+            ReadView copy, int keyspace, long revision, BooleanSupplier stopped) {
+        return new KeyspaceHash(copy.keyspace(keyspace), revision, stopped);
+    }
+
+    /// Adds the next record of the original.
+    ///
+    /// @param settled whether the original has finished its compaction. Only then can a compacted record that the copy
+    /// lacks be told from garbage
+    public void addOriginal(KeyChange change, boolean settled) {
+        Revision at = PortableChanges.revision(change);
+        byte[] key = KeyCodec.current(reader.keyspace(), change.getKey());
+        byte[] record = PortableChanges.record(change);
+        if (settled
+                && at.main() <= compactRevision
+                && !change.getDeleted()
+                && !isLive(at, key, compactRevision)) {
+            include(at, key, record);
+        } else {
+            var _ = add(at, key, record);
+        }
+    }
+
+    /// Returns the hash of the records so far.
+    public int value() {
+        return (int) crc.getValue();
     }
 
     static HashKVResponse compute(
@@ -55,13 +88,13 @@ final class KeyspaceHash {
         KeyReader reader = view.keyspace(keyspace);
         long revision = requested == 0 ? reader.revision() : requested;
         KeyspaceHash hash = new KeyspaceHash(reader, revision, stopped);
-        hash.crc.update(SEED);
+
         if (revision > 0) {
             view.passChanges(keyspace, 0, revision, hash::add);
         }
         return HashKVResponse.newBuilder()
                 .setHeader(headers.at(reader.revision()))
-                .setHash((int) hash.crc.getValue())
+                .setHash(hash.value())
                 .setCompactRevision(reader.compactRevision())
                 .setHashRevision(revision)
                 .build();
@@ -88,20 +121,25 @@ final class KeyspaceHash {
             throw new ReadStoppedException();
         }
         boolean deletion = RecordCodec.isTombstone(record);
-        if (revision.main() <= compactRevision && (deletion || !isLive(revision, key))) {
+        if (revision.main() <= compactRevision && (deletion || !isLive(revision, key, liveAt))) {
             return true;
         }
+        include(revision, key, record);
+        return true;
+    }
+
+    private void include(Revision revision, byte[] key, byte[] record) {
+        boolean deletion = RecordCodec.isTombstone(record);
         addRevision(revision, deletion);
         KeyValue stored =
                 deletion
                         ? KeyValue.newBuilder().setKey(RecordCodec.userKey(key)).build()
                         : RecordCodec.toKeyValue(key, record);
         crc.update(stored.toByteArray());
-        return true;
     }
 
-    private boolean isLive(Revision revision, byte[] key) {
-        byte @Nullable [] live = reader.get(key, liveAt);
+    private boolean isLive(Revision revision, byte[] key, long at) {
+        byte @Nullable [] live = reader.get(key, at);
         return live != null
                 && RecordCodec.modRevision(live) == revision.main()
                 && RecordCodec.modSub(live) == revision.sub();

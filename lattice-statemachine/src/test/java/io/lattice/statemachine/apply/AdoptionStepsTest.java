@@ -13,7 +13,9 @@ import io.lattice.proto.history.LeaseTtl;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.SweepLimits;
+import io.lattice.statemachine.query.KeyspaceHash;
 import io.lattice.statemachine.transfer.HistoryExport;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
@@ -157,6 +159,29 @@ class AdoptionStepsTest {
         assertThat(driver.store().leaseCount(KEYSPACE)).isZero();
         try (StoreDriver replica = driver.replica(root.resolve("replica"))) {
             assertThat(StoredBytes.of(replica.store())).isEqualTo(StoredBytes.of(driver.store()));
+        }
+    }
+
+    @Test
+    void anOriginalHasTheCopysHashUnlessOneOfThemLacksACompactedKey() {
+        apply(append(HistoryExport.boundary(9, 9)));
+        int own = driver.read(query -> query.hashKv(KEYSPACE, 0)).getHash();
+
+        assertThat(hashOfOriginal(true, 2, 3, 4)).isEqualTo(own);
+        assertThat(hashOfOriginal(true, 2, 4)).isNotEqualTo(own);
+        assertThat(hashOfOriginal(true, 2, 3, 4, 5)).isNotEqualTo(own);
+        assertThat(hashOfOriginal(false, 2, 3, 4, 5))
+                .as("garbage of a running compaction")
+                .isEqualTo(own);
+    }
+
+    private int hashOfOriginal(boolean settled, long... revisions) {
+        try (ReadView view = driver.store().view()) {
+            KeyspaceHash hash = KeyspaceHash.ofOriginal(view, KEYSPACE, 9, () -> false);
+            for (long revision : revisions) {
+                hash.addOriginal(change(revision).getChange(), settled);
+            }
+            return hash.value();
         }
     }
 }

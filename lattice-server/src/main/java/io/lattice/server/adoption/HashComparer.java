@@ -1,0 +1,207 @@
+package io.lattice.server.adoption;
+
+import io.grpc.StatusRuntimeException;
+import io.lattice.proto.etcdserverpb.HashKVResponse;
+import io.lattice.proto.store.HashComparison;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.backup.SnapshotExport;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.query.KeyspaceHash;
+import io.lattice.statemachine.query.QueryExecutor;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Compares the copy's HashKV with etcd's. A member of etcd applies no writes while it computes that hash, which takes
+/// seconds for a gigabyte. Only a small etcd is therefore asked for it. A larger one is hashed here, from a snapshot.
+///
+/// One thread at a time compares. Any thread may call [#compactionDue].
+final class HashComparer {
+    private static final Logger LOG = LoggerFactory.getLogger(HashComparer.class);
+
+    private static final long SMALL_BYTES_MAX = 32 << 20;
+    private static final Duration POLL_PAUSE = Duration.ofMillis(50);
+
+    private final AdoptedTenant tenant;
+    private final SourceCluster source;
+    private final SourceMember member;
+    private final SourceSnapshots snapshots;
+    private final AdoptionReporter reporter;
+
+    /// The compact revision of etcd's last hash. Nothing else reveals a compaction at revision 0 or 1.
+    private volatile long compactRevision = Revision.NEVER_COMPACTED;
+
+    /// Holds the copy's compactions back during a comparison. Hashes count only at equal compact revisions.
+    private volatile long compactionCeiling = Long.MAX_VALUE;
+
+    /// Supplies etcd's hash once the copy has the same state.
+    private interface SourceHash {
+        int compute(ReadView copy, BooleanSupplier stopped) throws IOException;
+    }
+
+    HashComparer(
+            AdoptedTenant tenant,
+            SourceCluster source,
+            SourceMember member,
+            SourceSnapshots snapshots,
+            AdoptionReporter reporter) {
+        this.tenant = tenant;
+        this.source = source;
+        this.member = member;
+        this.snapshots = snapshots;
+        this.reporter = reporter;
+    }
+
+    /// Returns the revision at which the copy is to be compacted.
+    ///
+    /// @param polled etcd's compact revision as the session knows it
+    long compactionDue(long polled) {
+        return Math.min(Math.max(polled, compactRevision), compactionCeiling);
+    }
+
+    void compareIfDue() throws IOException, InterruptedException {
+        boolean small = isSmall();
+        if (!isDue() || !(small || snapshots.isRested())) {
+            return;
+        }
+        compactionCeiling = Revision.NEVER_COMPACTED;
+        try {
+            if (small) {
+                compareByCall();
+            } else {
+                snapshots.fetch(member, this::compareBySnapshot);
+            }
+        } finally {
+            compactionCeiling = Long.MAX_VALUE;
+        }
+    }
+
+    /// Uses a snapshot that was just imported, if that saves etcd another one.
+    void offer(SnapshotExport imported) throws IOException, InterruptedException {
+        if (isDue() && !isSmall()) {
+            try {
+                compareBySnapshot(imported);
+            } finally {
+                compactionCeiling = Long.MAX_VALUE;
+            }
+        }
+    }
+
+    private boolean isSmall() {
+        return reporter.latest().getUsedBytes() <= SMALL_BYTES_MAX;
+    }
+
+    private boolean isDue() {
+        HashComparison last = reporter.latest().getComparison();
+        long now = Instant.now().getEpochSecond();
+        // The interval may have been changed, or the clock set back.
+        return now >= Math.min(last.getNextSecond(), last.getSecond() + intervalSeconds())
+                || now < last.getSecond();
+    }
+
+    private long intervalSeconds() {
+        return source.config().compareInterval().toSeconds();
+    }
+
+    /// Asks for etcd's newest revision, because it may respond to a given one with a hash from before its last compaction.
+    private void compareByCall() throws IOException, InterruptedException {
+        HashKVResponse theirs = member.hash(0);
+        HashComparison.Builder found =
+                compare(
+                        theirs.getHeader().getRevision(),
+                        theirs.getCompactRevision(),
+                        (_, _) -> theirs.getHash());
+        if (found.getOwnHash() != found.getSourceHash()) {
+            addMembers(found, theirs);
+        }
+        report(found);
+    }
+
+    private void compareBySnapshot(SnapshotExport snapshot)
+            throws IOException, InterruptedException {
+        long revision = snapshot.changes(_ -> {});
+        boolean settled = snapshot.isSettled();
+        report(
+                compare(
+                        revision,
+                        snapshot.compactRevision(),
+                        (copy, stopped) -> {
+                            KeyspaceHash hash =
+                                    KeyspaceHash.ofOriginal(
+                                            copy, tenant.keyspace(), revision, stopped);
+                            var _ =
+                                    snapshot.changes(record ->
+                                            hash.addOriginal(record.getChange(), settled));
+                            return hash.value();
+                        }));
+    }
+
+    /// Waits until the copy has a revision and a compaction, and hashes both sides.
+    private HashComparison.Builder compare(long revision, long compacted, SourceHash theirs)
+            throws IOException, InterruptedException {
+        compactRevision = compacted;
+        compactionCeiling = compacted;
+        while (true) {
+            StateStore store = tenant.group().store();
+            try (ReadView view = store.view()) {
+                Keyspace state = view.keyspaces().get(tenant.keyspace());
+                if (state.compactRevision() > compacted) {
+                    throw new SourceException(
+                            "%s: found the compact revision %d; allowed %d or more"
+                                    .formatted(
+                                            member.endpoint(), compacted, state.compactRevision()));
+                }
+                if (!state.isIncomplete()
+                        && state.revision() >= revision
+                        && state.compactRevision() == compacted) {
+                    BooleanSupplier stopped =
+                            () ->
+                                    Thread.currentThread().isInterrupted()
+                                            || !tenant.group().isCurrent(store);
+                    return HashComparison.newBuilder()
+                            .setRevision(revision)
+                            .setOwnHash(
+                                    new QueryExecutor(view)
+                                            .hashKv(state.id(), revision, stopped)
+                                            .getHash())
+                            .setSourceHash(theirs.compute(view, stopped));
+                }
+            }
+            Thread.sleep(POLL_PAUSE);
+        }
+    }
+
+    private void report(HashComparison.Builder found) {
+        long now = Instant.now().getEpochSecond();
+        found.setSecond(now).setNextSecond(now + intervalSeconds());
+        if (found.getOwnHash() == found.getSourceHash()) {
+            reporter.update(report -> report.setComparison(found).setEqualSecond(now));
+            return;
+        }
+        if (found.getMembersCount() == 0) {
+            found.addMembersBuilder().setEndpoint(member.endpoint()).setHash(found.getSourceHash());
+        }
+        LOG.error("tenant {}: {}", tenant.name(), AdoptionVerdict.difference(found));
+        reporter.update(report -> report.setComparison(found));
+    }
+
+    /// Adds the hashes of etcd's members, which may differ from each other. Only one of them works at a time.
+    private void addMembers(HashComparison.Builder found, HashKVResponse first) {
+        for (SourceMember other : source.members()) {
+            try {
+                HashKVResponse hash =
+                        other.equals(member) ? first : other.hash(found.getRevision());
+                if (hash.getCompactRevision() == first.getCompactRevision()) {
+                    found.addMembersBuilder().setEndpoint(other.endpoint()).setHash(hash.getHash());
+                }
+            } catch (StatusRuntimeException e) {
+                LOG.warn("a member of etcd was not compared: {}", SourceException.describe(e));
+            }
+        }
+    }
+}
